@@ -280,15 +280,16 @@ def check_tokens(cluster):
 
 def check_logins(cluster):
     one, other = (f"Bearer {cluster.call('POST', '/v1/login')[1]['token']}" for _ in range(2))
-    waiting = cluster.connect()
+    waiting, body = cluster.connect(), b'{"seconds":600}'
     waiting.putrequest("POST", "/v1/cluster/tokens")
-    for field in (("Authorization", one), ("Content-Length", 2), ("Expect", "100-continue")):
+    for field in (("Authorization", one), ("Content-Length", len(body)), ("Expect", "100-continue")):
         waiting.putheader(*field)
     waiting.endheaders()
     expect("a request is admitted", b" 100 " in waiting.sock.recv(100))
     expect("logging out", cluster.call("POST", "/v1/logout", login=one)[0] == 204)
-    waiting.send(b"{}")
-    expect("that request then changes nothing", waiting.getresponse().status == 403)
+    waiting.send(body)
+    late = waiting.getresponse()
+    expect(f"that request then changes nothing: {late.read()}", late.status == 403)
     far = cluster.nodes[4]
     wait("it ends the token everywhere",
          lambda: cluster.call("GET", "/v1/cluster", login=one, at=far)[0] == 401)
