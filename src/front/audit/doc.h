@@ -1,5 +1,5 @@
 // An auditor wants to know that the history of a keyspace has not been changed afterwards, even by
-// somebody with root on the nodes. A developer wants to know which writes have led to a value. The
+// an administrator of the nodes. A developer wants to know which writes have led to a value. The
 // journal has the facts for both. This module makes it tamper-evident, and traces keys through it.
 //
 // Each replica of an audited keyspace hashes the changes in its journal into a chain, and its node
