@@ -26,8 +26,9 @@ Hlc minute_of(Hlc stamp) {
     return {stamp.word - (stamp.word % kSegmentWords)};
 }
 
-// Leaves the last link at that stamp, and goes on with a copy. If that is one link too many, the
-// two shortest neighbours are joined. So the segments stay about equally long.
+// Ends the open segment at that stamp, and begins a new one. If the chain then has too many links,
+// the two adjacent segments that are shortest together are joined, which keeps all about equally
+// long.
 void fix_last_link(std::vector<Link>& links, Hlc at) {
     links.back().at = at;
     links.push_back(links.back());
@@ -90,7 +91,9 @@ void Chain::take_back(Hlc kept_until) {
     }
 }
 
-// A segment without changes can be cut anywhere. Any other goes as a whole.
+// Drops the segments whose changes the journal may no longer have. A segment without changes can be
+// shortened at any stamp. One with changes can be verified only as a whole, so it is dropped as a
+// whole.
 void Chain::forget_old(Hlc now) {
     const Hlc oldest = horizon(now);
     while (links.size() > 1 && links[0].at < oldest &&
@@ -122,11 +125,13 @@ Result<Chain> Statement::open() const {
 
 namespace {
 
-// Each is part of every statement. An anchor lasts through this many replacements.
+// Every statement carries the former keys, so their number is bounded. An anchor stays usable
+// through this many replacements of a key.
 constexpr std::size_t kFormerSigningKeysMax = 32;
 constexpr std::size_t kKeyFileBytesMax = std::size_t{16} << 10;
 
-// No chain begins like this.
+// The text that an old key signs. No encoded chain begins like it, so neither signature can be
+// passed off as the other.
 std::string handover_to(const std::string& key) {
     return "the next key of this node is " + key;
 }

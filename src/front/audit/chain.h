@@ -16,7 +16,7 @@ namespace distkv::audit {
 inline constexpr std::size_t kLinksMax = 128;
 
 struct Link {
-    Hlc at;  // The other two are of all changes up to this stamp.
+    Hlc at;  // The next two members cover all changes up to this stamp.
     std::uint64_t changes = 0;
     wire::Digest hash = {};
 
@@ -30,18 +30,19 @@ struct Chain {
     model::SlotRange slots;
     NodeId node;
     std::uint64_t journal_ms = 0;
-    std::uint64_t checked = 0;  // The directory's revision. It has nothing that was lost by then.
-    std::vector<Link> links = {{}, {}};  // At least two. Only the last one moves.
+    // The chain reflects the failovers up to this revision of the directory.
+    std::uint64_t checked = 0;
+    std::vector<Link> links = {{}, {}};  // At least two. Only the last one advances.
 
     [[nodiscard]] Bytes encode() const;
     static Result<Chain> decode(ByteView bytes);
 
     [[nodiscard]] Hlc until() const { return links.back().at; }
-    // What lies before this stamp may be trimmed from the journal.
+    // Returns the stamp before which the journal may already have been trimmed.
     [[nodiscard]] Hlc horizon(Hlc now) const;
 
     void add(const model::Change& change);
-    void pass(Hlc stamp);  // There are no more changes up to it.
+    void pass(Hlc stamp);  // Records that no further change exists up to the stamp.
     void take_back(Hlc kept_until);
     void forget_old(Hlc now);
 
@@ -75,7 +76,7 @@ struct Statement {
     [[nodiscard]] Result<Chain> open() const;
 };
 
-// The key with which a node signs its statements, as the file signing.key has it. It never travels.
+// The key with which a node signs its statements, stored in signing.key. It never leaves the node.
 //
 // When the key is replaced, the old one signs the new one. Statements carry those signatures, so
 // an anchor that names an old key still leads to what the node signs now.
@@ -84,7 +85,7 @@ inline constexpr const char* kKeyFile = "signing.key";
 
 struct SigningKey {
     std::string secret;
-    std::uint64_t generation = 0;  // The replacement of secrets that has drawn it.
+    std::uint64_t generation = 0;  // Counts the replacements of the cluster's secrets.
     std::vector<FormerKey> former = {};
     admin::Fields fields() {
         return {{"secret", secret}, {"generation", generation}, {"former", former}};
@@ -97,7 +98,7 @@ struct SigningKey {
     [[nodiscard]] Statement sign(const Chain& chain) const;
 };
 
-// Whether the statement's key is that one, or has taken its place.
+// Whether the statement is signed by that key, or by a successor that the key has endorsed.
 bool is_signed_in_line_of(const Statement& statement, const std::string& key);
 
 }  // namespace distkv::audit

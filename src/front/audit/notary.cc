@@ -80,7 +80,7 @@ Task<void> Notary::run() {
     for (;;) {
         follow_directory();
         co_await remove_old_files();
-        follow_directory();  // It may have changed meanwhile.
+        follow_directory();  // The directory may have changed during the wait.
         const auto is_late = [](const auto& lag) { return lag.second > kAlarmAfter; };
         parts_.probes.set_condition(control::Condition::kUnsigned,
                                     std::ranges::any_of(lags(), is_late));
@@ -115,7 +115,8 @@ void Notary::follow_directory() {
     std::erase_if(followed_, [&wanted](const auto& one) { return !wanted.contains(one.first); });
 }
 
-// A node that starts goes through old states of the directory.
+// Removes the files of chains that are no longer followed. A starting node replays old states of
+// the directory, in which a chain may be missing, so this waits until its copy has been current.
 Task<void> Notary::remove_old_files() {
     if (!parts_.copy.was_current_since(MonoTime::min())) {
         co_return;
@@ -178,7 +179,8 @@ Task<Result<void>> Notary::load(Followed& one) {
     co_return Result<void>();
 }
 
-// An idle replica is not read, so its group may sleep.
+// Hashes the replica's new changes into its chain. If there are none, the replica is not read, so
+// that its Raft group can stay asleep.
 Task<Result<void>> Notary::catch_up(GroupId group, Followed& one) {
     if (!one.saved) {
         CO_TRY(co_await load(one));
@@ -191,7 +193,8 @@ Task<Result<void>> Notary::catch_up(GroupId group, Followed& one) {
         if (take_losses(chain)) {
             continue;
         }
-        // Any other gap is left for `verify` to find.
+        // The chain starts anew after a harmless gap: before its first change, or in the part of
+        // the journal that has expired. Any other gap stays, for `distkv audit verify` to report.
         if (page.is_gap &&
             (chain.links.back().changes == 0 || page.until < chain.horizon(parts_.cluster.now()))) {
             chain.links.assign(2, {.at = page.until});
@@ -205,7 +208,9 @@ Task<Result<void>> Notary::catch_up(GroupId group, Followed& one) {
     co_return co_await save(one);
 }
 
-// As in a feed, a page rests on no loss that is not known here when it arrives.
+// Takes the chain back to what the failovers since its last check have kept, and returns whether it
+// did. As in a feed, this node knows of every loss that a page reflects by the time the page
+// arrives, so a check after each read is enough.
 bool Notary::take_losses(Chain& chain) {
     const directory::State& state = parts_.copy.state();
     const directory::Keyspace* const keyspace = state.find(chain.keyspace);
@@ -221,7 +226,8 @@ bool Notary::take_losses(Chain& chain) {
     return has_lost;
 }
 
-// It forgets by the old length first: a journal that is made longer does not get its past back.
+// Writes the chain to its file when that is due. Old segments are dropped before a new journal
+// length is adopted, because a journal that is made longer does not get its trimmed past back.
 Task<Result<void>> Notary::save(Followed& one) {
     Chain& chain = one.chain;
     chain.forget_old(parts_.cluster.now());
@@ -244,7 +250,8 @@ Hlc Notary::newest_of(GroupId group) const {
     return here ? here->machine.now().seen.newest() : Hlc{};
 }
 
-// These replicas do not learn the safe time, and nothing is wrong with that.
+// Whether the replica cannot learn the safe time for a legitimate reason, so that its lag raises no
+// alarm: it is incomplete, its branch is paused, or it follows in a keyspace that evicts by use.
 bool Notary::is_excused(GroupId group) const {
     const auto here = parts_.partitions.replicas.here(group);
     const directory::Branch* const branch = parts_.copy.state().find(group);
@@ -291,7 +298,8 @@ Task<Result<Bytes>> Notary::serve(peer::Call& call, Bytes bytes) {
 }
 
 Task<Result<Statement>> Notary::sign_now(GroupId group) {
-    if (Result<SigningKey> present = co_await SigningKey::read(world_)) {  // It may be replaced.
+    // The key may have been replaced.
+    if (Result<SigningKey> present = co_await SigningKey::read(world_)) {
         key_ = *std::move(present);
     }
     const Hlc wanted = std::max(parts_.cluster.now(), newest_of(group));
@@ -311,7 +319,8 @@ Task<Result<Statement>> Notary::sign_now(GroupId group) {
     }
 }
 
-// Waits a while for the safe time to pass the writes that are here. A page always gains something.
+// Reads a page of a local replica's journal. It waits briefly for the safe time to pass the writes
+// that the replica has. A page always ends after `question.after`, so a reader makes progress.
 Task<Result<OwnPage>> Notary::read(Question question) {
     const Hlc newest = newest_of(question.group);
     for (const auto due = world_.mono_now() + kAnswerWithin;;) {

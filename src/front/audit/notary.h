@@ -4,7 +4,7 @@
 //     signing.key             in the data directory (chain.h); the program makes it
 //     chains/KEYSPACE-SLOT    the last statement, in JSON; replaced at most once a minute
 //
-// A crash loses no more than work: the chain goes on from the file.
+// A crash loses only work: the notary resumes from the file, and hashes the rest again.
 #pragma once
 
 #include "audit/chain.h"
@@ -35,12 +35,14 @@ public:
         NodeId node;
         GroupId group;
     };
-    // Its node signs up to now. If that takes seconds, it signs what it has.
+    // Asks the replica's node to sign its chain up to now. If catching up takes more than two
+    // seconds, the node signs as far as it has come.
     Task<Result<Statement>> statement_of(Replica replica);
     // The keyspace need not be audited. With a key, the page has only its changes, and flushes.
     Task<Result<partition::OwnPage>> page_of(Replica replica, Hlc after, std::optional<Bytes> key);
 
-    // For each audited keyspace with replicas here: the chains have all writes older than this.
+    // Returns, for each audited keyspace with replicas here, how far its chains lag behind the
+    // present.
     [[nodiscard]] std::map<KeyspaceId, Duration> lags() const;
 
 private:
@@ -55,7 +57,7 @@ private:
         Chain chain;
         std::optional<Chain> saved;
         MonoTime save_from = MonoTime::min();
-        Hlc wanted;  // By an anchor.
+        Hlc wanted;  // The stamp up to which a request for a statement needs the chain.
         MonoTime current_at;
         world::Signal asked;
         world::Scope task;

@@ -40,7 +40,8 @@ Task<Result<Trace>> answer_trace(const RouteParts& parts, const TraceKeys& reque
     co_return co_await trace(parts, parts.notary, keyspace, request);
 }
 
-// A journal has all keys, and a hash lets one test a guess of their values.
+// Requires the right to read all keys. A journal contains them all, and even a hash would let the
+// caller test a guess at a value.
 Result<KeyspaceId> keyspace_to_audit(const admin::Parts& parts, auto request, Call& call) {
     TRY(call.authorize(request.fields(), access::KeyUse::kRead));
     TRY(admin::check_ready(parts, call));

@@ -93,7 +93,7 @@ public:
     }
 
 private:
-    struct Origin {  // All changes of a transaction have the same.
+    struct Origin {  // Identifies a write. All changes of one transaction have the same origin.
         Hlc at;
         RegionId home;
         Hlc cause = {};
@@ -116,7 +116,8 @@ private:
         }
     }
 
-    // A value that comes again is that of another region, or of the conflict log.
+    // In an active keyspace the same change may be read from several regions and from the conflict
+    // log. It is listed once.
     void add(const Origin& origin, TracedChange change, const model::VersionVector& seen = {}) {
         if (origin.at <= since_) {
             return;
@@ -167,8 +168,9 @@ private:
         }
     }
 
-    // A journal does not say where a write was stamped. The directory knows since when the present
-    // home stamps. Returns 0 for an earlier write, and for a group that spans regions.
+    // Returns the region that stamped a write. The journal does not record that, but the directory
+    // knows since when the present home has been the home. Returns 0 for an earlier write, and for
+    // a group that spans regions.
     RegionId stamped_in(const directory::Branch& home, Hlc at) {
         const auto& regions = parts_.state().cluster().regions;
         if (regions.size() == 1) {
@@ -182,7 +184,8 @@ private:
         return home.region;
     }
 
-    // The coordinator would go around a silent region.
+    // Reads the keys as one region has them. The leaders are checked first, because the coordinator
+    // would otherwise answer from another region without saying so.
     Task<Result<void>> read_region(RegionId region) {
         for (const GroupId group : parts_.state().branches_in(id_, region)) {
             if (parts_.probes.leader_of(group) == NodeId{}) {
@@ -231,8 +234,9 @@ private:
 
     // ---- Ordering
 
-    // A write follows the key's previous one and the one at its session's stamp. In an active
-    // keyspace it follows the last one of each region that it has seen.
+    // Returns the direct causes of write `i`: the previous write of each of its keys, and the write
+    // at its session's stamp. An active keyspace has no single order, so there the causes are the
+    // last write of each region that it has seen.
     [[nodiscard]] std::vector<time::EventId> causes_of(const std::vector<Write>& all,
                                                        std::size_t i) const {
         const auto& [origin, effects] = all[i];
@@ -264,7 +268,7 @@ private:
             events.push_back({{i}, {all[i].first.at, NodeId{i}}, causes_of(all, i)});
         }
         auto sorted = time::sort_by_causality(events);
-        if (!sorted) {  // An effect before its cause has closed a circle.
+        if (!sorted) {  // A write stamped before its cause has made a cycle; drop such edges.
             for (time::TracedEvent& event : events) {
                 std::erase_if(event.parents, [&](time::EventId one) { return one > event.id; });
             }
@@ -315,8 +319,9 @@ private:
         return geo::locate(regions.at(id).at.empty() ? regions.at(id).name : regions.at(id).at);
     }
 
-    // To cause the second write, the first must reach its client, whose request must then reach
-    // its home. So the second counts from when it left the client at the latest.
+    // Decides whether the first write could have caused the second. News of it would have to reach
+    // the second write's client, and that client's request would then have to reach its home. So
+    // light must cover both legs in the time between the two stamps.
     [[nodiscard]] Result<Cone> cone_of(const Origin& first, const Origin& second) const {
         const std::optional<Duration> epsilon = parts_.clock.epsilon();
         if (!epsilon) {

@@ -110,7 +110,8 @@ void check_change(const model::Change& change, const Bound& bound, Verified& ver
     }
 }
 
-// Walks through the journal of one replica, beside all chains of its partition.
+// Hashes the journal of one replica again, and compares it with every chain signed for its
+// partition.
 class CopyCheck {
 public:
     CopyCheck(const Client& client, Copy copy, const std::vector<Chain>& chains, Verified& verified)
@@ -151,11 +152,13 @@ public:
 private:
     struct Reading {
         const Chain& chain;
-        Link link;  // What this copy makes of the segment that ends at links[next].
+        // The hash that this replica's journal gives for the segment that ends at links[next].
+        Link link;
         std::size_t next = 1;
     };
 
-    // Most chains agree, and then one hash serves all.
+    // Adds a change to each chain that covers it. Chains usually agree, so one hash is reused for
+    // all.
     void add(const model::Change& change) {
         pass({change.at.word - 1});
         const Bytes bytes = base::to_bytes(change, base::ByType{});
@@ -204,7 +207,8 @@ private:
                            one.link.changes - from.changes));
     }
 
-    // Only a chain that overlaps the gap counts. A node may sign a blank one at first.
+    // A gap in the journal is tampering only if a signed chain covers it. A new node may have
+    // signed an empty chain, which covers nothing.
     void judge_gap(Hlc until) {
         if (std::ranges::any_of(readings_, [&](const Reading& one) {
                 return after_ < one.chain.until() &&
@@ -214,7 +218,7 @@ private:
         }
     }
 
-    // Each chain that covers the place would report it again.
+    // Reports a span of the journal once, although each chain that covers it finds the same fault.
     void report(Hlc from, Hlc until, const std::string& what) {
         if (std::ranges::any_of(reported_, [&](const std::pair<Hlc, Hlc>& known) {
                 return known.first < until && from < known.second;
@@ -276,7 +280,8 @@ Result<Chains> chains_in(const Anchor& anchor, const std::string& identity, Hlc 
     return chains;
 }
 
-// What nodes have signed since the anchor counts too, but only by the anchor's keys.
+// Adds what the nodes have signed since the anchor was taken. A statement counts only if it is
+// signed by a key in the anchor, or by a successor of that key.
 void add_later(const std::vector<Statement>& later, const Anchor& anchor, Chains& chains,
                Verified& verified) {
     for (const Statement& statement : later) {

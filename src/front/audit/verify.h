@@ -1,5 +1,6 @@
-// Compares each replica's journal with what all nodes have signed. It runs in the program, and
-// takes keys and hashes from an anchor: root on the nodes can sign a new history.
+// Compares each replica's journal with what all nodes have signed. This runs in the auditor's
+// command line, and trusts only the keys and hashes of an anchor, because root on the nodes could
+// sign a new history.
 #pragma once
 
 #include "admin/calls.h"
@@ -7,8 +8,8 @@
 
 namespace distkv::audit {
 
-// An anchor: the statements of all nodes about one keyspace, kept where they cannot change it.
-// Only the program takes one.
+// An anchor holds the statements of all nodes about one keyspace. The auditor keeps it where the
+// nodes' administrators cannot change it.
 
 struct Anchor {
     std::string keyspace;
@@ -37,7 +38,7 @@ Task<Result<StatementPage>> all_statements(const Client& client, bool insists);
 
 Task<Result<Anchor>> take_anchor(const Client& client);
 
-// From the least grave on.
+// In ascending order of severity.
 enum class Verdict : std::uint8_t { kIntact, kLost, kUnread, kOversold, kBeforeCause, kTampered };
 inline admin::Choices choices_of(Verdict /*any*/) {
     static constexpr std::string_view kNames[] = {"intact",   "lost",         "unread",
@@ -56,7 +57,7 @@ struct Verified {
     Verdict verdict = Verdict::kIntact;  // The gravest finding.
     std::string anchored_until;
     std::uint64_t changes = 0;
-    std::uint64_t copies = 0;       // That were read to their end.
+    std::uint64_t copies = 0;  // The replicas whose journals were read to the end.
     std::vector<Finding> findings;  // The first hundred of each kind.
     std::vector<std::string> notes;
     Fields fields() {
@@ -66,7 +67,8 @@ struct Verified {
     }
 };
 
-// No number in a key that matches may be below the bound.
+// An optional invariant, such as "stock is never negative": no number in a key that matches the
+// pattern may be below the bound.
 struct Bound {
     std::optional<double> never_below;
     std::string match = "*";

@@ -14,8 +14,9 @@ using model::Reply;
 
 namespace {
 
-// Returns the latest write that the client can know of by that answer. A key's version implies all
-// that its writer knew. A missing key has no version for its removal, so `at` counts.
+// Returns the stamp of the latest write that an answer reveals, which the client's session must
+// cover. A key's version implies all that its writer had seen. A missing key has no version that
+// dates its removal, so the stamp of the read, `at`, is used instead.
 Hlc told_by(const OpReply& answer, Hlc at, Hlc transacted) {
     return answer.version == model::Version{} ? at : std::max(answer.version.hlc, transacted);
 }
@@ -40,7 +41,7 @@ void count_hit(RespService& service, const Connection& client, ByteView key, boo
     }
 }
 
-// Whether the action's answer is the same, whatever the key held.
+// Whether the action's answer reveals nothing about earlier writes, as that of a plain SET.
 bool tells_nothing(const model::Action& action) {
     const auto* const set = std::get_if<model::Set>(&action);
     return set != nullptr && set->when == model::Set::When::kAlways && !set->wants_old;
@@ -89,7 +90,8 @@ void say_results(Turn& turn, const Plan& plan, std::vector<Result<Done>> results
     if (!std::ranges::all_of(results, [](const auto& each) { return each.has_value(); })) {
         for (const Result<Done>& each : results) {
             if (each) {
-                remember(turn.client, each->at, writes);  // The client hears of this part.
+                // The error reveals that this part succeeded.
+                remember(turn.client, each->at, writes);
             }
         }
         say_failure(turn, failure_of(results, writes), writes);
@@ -189,7 +191,8 @@ Result<KeyspaceId> keyspace_of(const Turn& turn) {
     } else if (turn.client.keyspace->is_view) {
         service::Cluster& cluster = turn.service.cluster();
         service::Keyspace found = TRY(cluster.topology().find_keyspace(turn.client.keyspace->name));
-        // The rebuilt view has passed the old one by now. A replica that lags may not have.
+        // A view that was rebuilt has a new id. Its leader is ahead of the old view, but a lagging
+        // replica may not be, so the session advances to now to keep reads from going back in time.
         if (found.id != turn.client.keyspace->id) {
             turn.client.seen = std::max(turn.client.seen, cluster.now());
         }
@@ -199,7 +202,8 @@ Result<KeyspaceId> keyspace_of(const Turn& turn) {
 }
 
 Result<KeyspaceId> use_keyspace(const Turn& turn) {
-    // A library sends its SELECT only when it connects. By now the database may exist.
+    // A library sends SELECT only when it connects. Closing the connection makes it try again, and
+    // by then the database may exist.
     if (turn.client.choice == Connection::Choice::kRefused) {
         turn.client.closing = true;
     } else {
@@ -237,7 +241,8 @@ Result<model::Context> context_of(const Turn& turn) {
 
 Result<model::Context> context_of(const Turn& turn, std::span<const model::Op> ops) {
     model::Context context = TRY(context_of(turn));
-    // The leader stamps writes above all that the client knows, and a causal read shows it all.
+    // Only plain reads may ignore the client's writes to other slots. A write must be stamped above
+    // all that the client has seen, and a snapshot read must show all of it.
     if (!consistency::is_snapshot(context.level) && std::ranges::none_of(ops, [](const auto& op) {
             return model::writes(op.action) || model::is_wide(op);
         })) {
@@ -302,7 +307,8 @@ bool answer_plain_get(Turn& turn, ByteView key, SlotId slot) {
     ++turn.service.counters().answered_at_once;
     client.choice = Connection::Choice::kMade;
     client.last_read = context.level;
-    // The value may be of a transaction that only the stamp of the client's own write covers.
+    // If the value was written by a transaction, its commit stamp may be covered only by the
+    // client's own write. So the session takes in the context's stamp too.
     remember(client, std::max(value->version.hlc, context.seen), false);
     if (is_snapshot) {
         client.at_stake.snapshot = std::max(context.snapshot, value->version.hlc);
@@ -330,7 +336,8 @@ Task<void> answer_plan(Turn& turn, Plan& plan, model::Context context) {
     const KeyspaceId keyspace = context.keyspace;
     std::vector<Bytes> awaited;
     turn.service.waiters().note_awaited(keyspace, plan.ops, awaited);
-    std::vector<model::Op> sent = writes ? std::move(plan.ops) : plan.ops;  // A miss needs its key.
+    // A read keeps its operations, since a keymiss notification needs the key.
+    std::vector<model::Op> sent = writes ? std::move(plan.ops) : plan.ops;
     const auto reply = co_await cluster.keys().run(std::move(context), std::move(sent), {});
     if (!awaited.empty()) {
         co_await turn.service.waiters().offer(keyspace, std::move(awaited));

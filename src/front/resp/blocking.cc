@@ -17,7 +17,8 @@ namespace {
 
 constexpr std::uint64_t kForeverMs = std::uint64_t{1} << 40;  // 35 years.
 
-// A slowed pipeline goes on in batches. It loses nothing by that: the rate is saved up meanwhile.
+// The shortest wait of a client that exceeds its rate. A slowed pipeline thus proceeds in batches.
+// It loses no throughput by that, because its allowance accumulates during the wait.
 constexpr Duration kSlowedAtLeast = std::chrono::milliseconds(10);
 
 WaitingLines::Kind kind_of(const Command& command) {
@@ -28,15 +29,16 @@ WaitingLines::Kind kind_of(const Command& command) {
 
 }  // namespace
 
-// An operator's request over HTTP is never held.
+// CLIENT PAUSE applies only to RESP connections, so that an operator can still work over HTTP.
 bool RespSession::is_held_by_pause(const Command& command, wire::RespArguments words) {
     wire::RespWriter out(replies_, client_.version);
     return client_.outer == nullptr &&
            service_.pause().holds({service_, client_, command, words, out});
 }
 
-// Returns false if the connection is to be closed. A node that stops does not wait for the pause.
-// The command of a client that has gone is dropped: it may have sent it elsewhere by now.
+// Waits until the pause no longer holds the command. Returns false if the connection is to be
+// closed; a node that is stopping does not wait for the pause. If the client disconnects meanwhile,
+// its command is dropped, since the client may have sent it to another node by now.
 Task<bool> RespSession::sit_out_pause(const Command& command, wire::RespArguments words) {
     if (!co_await send() || leaving_) {
         co_return false;
@@ -54,7 +56,8 @@ Task<bool> RespSession::sit_out_pause(const Command& command, wire::RespArgument
     co_return true;
 }
 
-// Counts the next command. Those of a request over HTTP were counted before the first ran.
+// Charges the next command to its user's request rate, and returns whether it has to wait. The
+// commands of an HTTP request were all charged before the first of them ran.
 bool RespSession::must_slow_down() {
     if (client_.outer != nullptr || !client_.login) {
         return false;
@@ -89,7 +92,9 @@ Task<bool> RespSession::slow_down() {
     co_return true;
 }
 
-// The timeout never ends an attempt: that could lose an element that it has taken.
+// Runs a blocking command: tries it, waits for one of its keys to change, and tries again. The
+// timeout only ends a wait, never an attempt, because an attempt that is abandoned may already have
+// removed an element, which would then be lost.
 Task<void> RespSession::block(Turn& turn) {
     if (client_.outer != nullptr && client_.outer->has_hung_up && plan_.writes()) {
         turn.out.null_array();
@@ -101,7 +106,8 @@ Task<void> RespSession::block(Turn& turn) {
     std::vector<Bytes> destination;
     if (command_->name == "blmove" || command_->name == "brpoplpush") {
         destination.emplace_back(keys.back());
-        keys.pop_back();  // In its destination's line it would take another client's turn.
+        // Waiting on the destination as well would use up another client's wake-up.
+        keys.pop_back();
     }
     Waiters::Waiter waiter(
         service_.waiters(),
@@ -162,7 +168,8 @@ Task<void> RespSession::block(Turn& turn) {
 
 Task<Result<model::Done>> RespSession::attempt(Turn& turn, Waiters::Waiter& waiter) {
     service_.tracking().note_reads(client_, plan_.ops);
-    model::Context context = CO_TRY(context_of(turn, plan_.ops));  // A view may have gone.
+    // This fails if a view was dropped.
+    model::Context context = CO_TRY(context_of(turn, plan_.ops));
     CO_TRY(co_await waiter.begin_attempt(context));
     auto results = co_await service_.cluster().keys().run_each(context, plan_.ops);
     co_return std::move(results.front());
@@ -186,7 +193,8 @@ Task<bool> RespSession::await_keys(Waiters::Waiter& waiter, MonoTime due) {
         service_.world().mono_now() < due;
 }
 
-// A client that has gone must not take an element. What it sends meanwhile is kept for later.
+// Keeps reading from the socket while a command waits, in order to notice a disconnect: a client
+// that has gone must not take an element. Requests that arrive meanwhile are kept for later.
 Task<void> RespSession::watch_client(std::function<void()> on_gone) {
     while (early_.size() < kEarlyBytesMax) {
         const auto received = co_await stream_.read(kReadBytes);

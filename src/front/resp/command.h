@@ -36,7 +36,7 @@ namespace flag = commands::flag;
 using How = std::variant<Container, MakePlan, commands::Run, PlanHere, AnswerNow, AnswerLater>;
 struct Command : commands::Row<How> {
     bool has_secrets = false;  // Its arguments stay out of the slow log.
-    bool is_act = false;       // It goes into the audit log.
+    bool is_act = false;  // Running it is recorded in the audit log.
 };
 
 // Whether it becomes operations on keys: see make_plan().
@@ -46,7 +46,8 @@ inline bool is_planned(const Command& command) {
            std::holds_alternative<commands::Run>(command.how);
 }
 
-// Commands about all keys are not measured: their time depends only on the number of keys.
+// Says in which latency histogram a command counts. Commands without key arguments count in none:
+// the time of SCAN or KEYS depends on the number of keys, and would distort the figures.
 inline service::Measured measured(const Command& command) {
     return command.keys.first == 0 && command.keys.find == nullptr ? service::Measured::kNot
            : (command.flags & flag::kWrite) != 0                   ? service::Measured::kWrite
@@ -64,7 +65,8 @@ inline bool blocks(const Command& command) {
     return (command.flags & flag::kBlocking) != 0;
 }
 
-// Whether a limit may drop a large reply. A command that a node answers at once writes no key.
+// Whether an oversized reply may be replaced by an error. That is safe only if the command has
+// written no key, which also holds for all that the node answers without waiting.
 inline bool may_lose_reply(const Command& command) {
     return (command.flags & flag::kReadonly) != 0 || std::holds_alternative<AnswerNow>(command.how);
 }

@@ -392,8 +392,9 @@ constexpr Row kCommands[] = {
 // clang-format on
 
 static_assert(std::ranges::is_sorted(kCommands, {}, &Row::name));
-// Queued commands are executed together, without waiting in between. These five then run at the
-// partition (commands/keys/all_keys.cc).
+// EXEC sends all queued commands to a partition in one request, so a queued command cannot have its
+// own conversation with the cluster. These five commands would need one. Inside MULTI they run at
+// the partition instead (commands/keys/all_keys.cc).
 constexpr ByteView kOnAllKeys[] = {"dbsize", "info", "keys", "randomkey", "scan"};
 static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
     return !std::holds_alternative<AnswerLater>(each.how) || only_asks_reactors(each) ||
@@ -401,7 +402,8 @@ static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
            std::ranges::count(kOnAllKeys, each.name) > 0;
 }));
 
-// ACL SETUSER and ACL LOG RESET note themselves.
+// The commands that the audit log records. ACL SETUSER and ACL LOG RESET are missing because their
+// handlers write their own entries.
 constexpr ByteView kActs[] = {
     "acl|deluser",      "client|kill",   "client|unblock",  "config|resetstat", "config|set",
     "flushall",         "flushdb",       "function|delete", "function|flush",   "function|load",

@@ -5,7 +5,8 @@
 
 namespace distkv::resp {
 
-// Describes commands. To run one, get its row from admit() in rights.h.
+// Returns the table, for code that describes commands. Code that runs a command must get its row
+// from admit() in rights.h, which checks the client's rights.
 const commands::Table<Command>& command_table();
 
 // Sorted by name; a container's subcommands follow it.

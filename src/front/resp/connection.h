@@ -1,4 +1,4 @@
-// What one client has said about itself so far.
+// The state of one client's connection: its login, keyspace, session and open transaction.
 #pragma once
 
 #include "commands/permit.h"
@@ -14,7 +14,8 @@
 
 namespace distkv::resp {
 
-// CLIENT REPLY. Commands write their replies as always, and the session takes them back.
+// Implements CLIENT REPLY. Commands write their replies as usual, and the session removes them from
+// the buffer afterwards, so no handler needs to know that the client is muted.
 class Mute {
 public:
     enum class Replies : std::uint8_t { kOn, kOff, kSkipNext, kSkipThis };
@@ -24,7 +25,8 @@ public:
     }
 
     [[nodiscard]] bool is_on() const { return kept_.has_value(); }
-    // The present command must not share a pipeline: the next one is answered again.
+    // Whether only the present command is muted. It must then stay out of a pipeline, whose replies
+    // are written together.
     [[nodiscard]] bool skips_one() const { return mode_ == Replies::kSkipThis; }
 
     // Removes what was written since the client stopped listening, or since keep().
@@ -33,7 +35,7 @@ public:
             replies.resize(*kept_);
         }
     }
-    // Call it after adding a push, and after sending.
+    // Protects the buffer's present contents from drop(). Call it after a push and after sending.
     void keep(const Bytes& replies) {
         if (kept_) {
             kept_ = replies.size();
@@ -56,8 +58,9 @@ private:
     std::optional<std::size_t> kept_;  // Invariant: at most the bytes that wait to be sent.
 };
 
-// When a client last wrote to each slot. A read needs only the writes to its own slot. A write
-// elsewhere, whose answer told the client nothing, may still be on its way.
+// The stamp of a client's last write to each slot. To read its own writes, a client needs only
+// those in the slot that it reads. With a single stamp for all slots, each read in a far region
+// would wait for the replication of unrelated writes.
 class OwnWrites {
 public:
     void add(SlotId slot, Hlc at) {
@@ -83,7 +86,7 @@ struct Queued {
     const Command* command;
     std::vector<Bytes> words;  // Empty if it has become a plan.
     commands::Plan plan;
-    std::size_t answers = 0;  // How many its plan gets.
+    std::size_t answers = 0;  // The number of answers that belong to its plan.
     std::string refusal;      // What is wrong with its words; EXEC reports it, as Redis does.
 };
 
@@ -92,7 +95,7 @@ struct Transaction {
     std::vector<Queued> queue;
     std::size_t ops = 0;
     std::size_t bytes = 0;
-    std::size_t memory = 0;  // Those bytes, and what the queue needs to keep them.
+    std::size_t memory = 0;  // `bytes` plus the overhead of the queue.
     bool refused = false;    // A command could not be queued: EXEC does nothing.
 };
 
@@ -120,8 +123,8 @@ struct Subscriptions {
 
     std::array<std::set<Bytes, std::less<>>, kKinds> names;
     KeyspaceId space;
-    std::string keyspace;  // The one that the client had selected,
-    std::string database;  // and what it called that (Connection::database).
+    std::string keyspace;  // The keyspace that was selected when the client subscribed.
+    std::string database;  // The client's name for it (Connection::database).
     std::size_t bytes = 0;
 
     [[nodiscard]] bool empty() const { return bytes == 0; }
@@ -132,33 +135,35 @@ struct Tracked {
     enum class Opt : std::uint8_t { kNo, kIn, kOut };
 
     std::uint64_t redirect = 0;
-    bool is_broken = false;  // An invalidation has found that client gone.
+    bool is_broken = false;  // The client named by REDIRECT has disconnected.
     bool broadcasts = false;
     std::vector<Bytes> prefixes;
     Opt opt = Opt::kNo;
-    bool opts_next = false;  // CLIENT CACHING was the last command,
-    bool is_opted = false;   // or the one before this command or transaction.
+    bool opts_next = false;  // CLIENT CACHING was the last command.
+    bool is_opted = false;  // CLIENT CACHING applies to the present command or transaction.
     bool skips_own = false;
-    std::string own_name;  // Its writes carry this name if it skips its own.
+    std::string own_name;  // With NOLOOP, its writes carry this name so they can be recognised.
 
     // Whether the client may cache what the present command reads.
     [[nodiscard]] bool caches() const { return (opt == Opt::kIn) == is_opted; }
 };
 
-// What holds for all commands of a connection that serves one request of another protocol.
+// The HTTP gateway runs the commands of a request through a RESP session of their own. This holds
+// what all those commands share.
 struct OuterRequest {
     time::Budget budget;
     MonoTime blocks_until;  // A blocking command times out then at the latest.
     model::Certificate* certificate = nullptr;
     model::Explanation* explanation = nullptr;
-    bool has_hung_up = false;  // Then its later blocking commands take nothing.
+    bool has_hung_up = false;  // Later blocking commands then must not take an element.
 };
 
 struct Connection {
     // A client with more unsent pushes than this is disconnected.
     static constexpr std::size_t kPushesBytesMax = std::size_t{32} << 20;
 
-    // Whether it has chosen its keyspace. Until then, a refusal may mean a mistake in its URL.
+    // Whether the client has settled on a keyspace. Until it has, a refused SELECT or AUTH probably
+    // comes from a mistake in its URL, and must not leave it working in `default`.
     enum class Choice : std::uint8_t {
         kOpen,
         kRefused,  // See note_refused_select() in rights.h.
@@ -171,14 +176,14 @@ struct Connection {
     MonoTime since;
     const OuterRequest* outer = nullptr;
 
-    // rights.h keeps these.
+    // The login and the rights. Only the functions of rights.h change these members.
     std::string certified_name;  // See world::Stream.
     std::vector<std::string> certified_keys;
-    service::Login login;              // Empty: it is a stranger.
+    service::Login login;  // Empty for a *stranger*, a client that has not logged in.
     bool needs_login = false;          // See note_refused_login().
     std::string own_keyspace;          // That of its user when it logged in, if any.
-    commands::Permit permit;           // Its user's rights in its keyspace,
-    std::uint64_t rights_version = 0;  // as of this version.
+    commands::Permit permit;  // The rights of its user in its keyspace.
+    std::uint64_t rights_version = 0;  // The version of the user's rights that `permit` reflects.
     bool changes_users = false;        // It waits for its own ACL SETUSER or DELUSER.
     const Turn* blocked_in = nullptr;  // Valid while it has a waiter (waiters.h).
     std::function<void(Duration silence_max)> on_login;  // Also when it logs out.
@@ -196,15 +201,18 @@ struct Connection {
     std::set<KeyspaceId> selected;     // Every keyspace that it has ever selected.
     service::Consistency consistency;  // For its reads; the keyspace supplies what is not set.
     Hlc seen;                          // The latest stamp that its answers have shown.
-    OwnWrites written;                 // By commands whose answers show no other client's writes.
+    OwnWrites written;  // Its writes whose answers revealed no other client's writes.
     std::optional<service::Region>
-        region;  // Where it is. nullopt: looked up by its address on first use.
+        region;  // The client's region. nullopt: looked up by its address on first use.
 
-    model::Level last_read = model::Level::kStrong;  // The level of a read since its last write.
+    // That of its latest read, unless it wrote since.
+    model::Level last_read = model::Level::kStrong;
 
-    // What a failover could take from it (model::Context::session). Each request renews `seen`.
+    // The part of the session that a failover could lose (model::Context::session). Each request
+    // copies the session's present stamp into it.
     model::SessionToken at_stake;
-    // No loss up to this one concerns the connection while it stays in this keyspace.
+    // Caches the check for losses: none up to this revision concerns the connection in this
+    // keyspace.
     std::pair<std::uint64_t, KeyspaceId> no_loss_up_to;
 
     model::LastMessage last_message;
@@ -212,17 +220,19 @@ struct Connection {
     std::optional<OpenSnapshot> open;
     std::optional<Transaction> transaction;
     std::map<Bytes, model::Version> watched;  // All in the keyspace above.
-    std::size_t watched_bytes = 0;  // Of their names; it counts only while there are some.
+    std::size_t watched_bytes = 0;  // The size of the watched keys; stale if there are none.
 
     Subscriptions subscribed;
     std::optional<Tracked> tracked;
 
-    // A push never overtakes the reply to a command that has begun.
+    // Pushes wait here between commands, so that none overtakes the reply to a command that has
+    // begun.
     Bytes pushes;
     std::function<void()> on_push;
     std::function<void()> hang_up;  // Closes the connection as soon as the caller waits.
 
-    bool has_told_reactors = false;  // Its next reply waits until they have heard.
+    // Its next reply waits until the other reactors have caught up.
+    bool has_told_reactors = false;
     bool closing = false;            // Close after the reply to this command.
 
     void push(ByteView encoded) {
@@ -234,12 +244,12 @@ struct Connection {
         on_push();
     }
 
-    // What it keeps for EXEC counts as in flight.
+    // The memory held for EXEC. It counts towards the user's limit on requests in flight.
     [[nodiscard]] std::size_t queued_bytes() const {
         return (transaction ? transaction->memory : 0) + (watched.empty() ? 0 : watched_bytes);
     }
 
-    // Whatever transaction it is in will not commit.
+    // Marks the open transaction, of MULTI or of BEGIN, so that it cannot commit.
     void fail_transaction(ByteView why) {
         if (transaction) {
             transaction->refused = true;
@@ -257,11 +267,12 @@ struct Connection {
     [[nodiscard]] bool is_tied_to_keyspace() const {
         return open || tracked || !watched.empty() || !subscribed.empty();
     }
-    // Returns what it has said about levels, or what its user says in its place.
+    // Returns the connection's consistency settings, with its user's level as the default.
     [[nodiscard]] service::Consistency wanted_consistency() const {
         return login ? consistency.or_level_of(login.user()) : consistency;
     }
-    // Whether that command may tell it of a key that it has not named.
+    // Whether the client's rights let this command reveal a key that the client did not name, as
+    // SCAN, feeds and notifications do.
     template <class How>
     [[nodiscard]] bool may_see(const commands::Row<How>& command, ByteView its_keyspace,
                                ByteView key) const {
@@ -291,7 +302,8 @@ struct Connection {
         return notices != Notices::kOff && version == wire::RespVersion::k3;
     }
 
-    // For RESET. What the client has seen stays seen: pools reset connections between two uses.
+    // Implements RESET. The session is kept, because a connection pool sends RESET between two uses
+    // of a connection, and the application still expects to read its own writes.
     void forget() {
         version = wire::RespVersion::k2;
         notices = Notices::kOff;

@@ -47,7 +47,8 @@ std::string error_text(const Error& error, bool writes) {
 
 namespace {
 
-// Returns the refusal if the connection must hear of a loss, and counts it as told.
+// If a failover has lost something that the connection has written or read, returns the LOST error,
+// and moves the session back to what was kept.
 std::optional<Error> take_loss(RespService& service, Connection& client) {
     model::SessionToken session = client.token();
     const model::Losses& losses = service.cluster().losses();
@@ -61,7 +62,7 @@ std::optional<Error> take_loss(RespService& service, Connection& client) {
     client.at_stake = session;
     client.seen = session.seen;
     client.written = {};
-    client.last_message = {};  // Listeners would wait for it in vain.
+    client.last_message = {};  // The message may be lost, and listeners must not wait for it.
     return model::lost_in_failover(*lost);
 }
 

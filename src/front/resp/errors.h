@@ -26,9 +26,10 @@ std::string error_text(const Error& error, bool writes);
 // Answers LOST, and returns true, if the connection must hear of a loss before this command.
 bool tells_loss(Turn& turn);
 
-// Call it with each error of the cluster that the client will get. A LOST then counts as told.
+// Call it with each error of the cluster before it goes to the client. It improves the message
+// about a dropped keyspace, and records a LOST as reported so that it is not reported twice.
 void note_failure(RespService& service, Connection& client, Error& error);
-// The same, and answers with the error.
+// Calls note_failure(), and writes the error as the reply.
 void say_failure(Turn& turn, Error error, bool writes);
 
 }  // namespace distkv::resp

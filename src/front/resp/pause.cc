@@ -7,7 +7,8 @@ namespace distkv::resp {
 
 namespace {
 
-// These have no flag that says so, but may write. PFCOUNT does only in Redis.
+// Commands that CLIENT PAUSE WRITE holds although they lack the write flag. PFCOUNT is among them
+// for compatibility: in Redis it writes.
 constexpr ByteView kMayWrite[] = {"commit", "explain", "pfcount", "with"};
 
 // A script may write unless it has declared `no-writes`, which its plan shows.
@@ -52,7 +53,8 @@ Duration Pause::left() {
     return until_.value_or(now) - now;
 }
 
-// Redis holds even CLIENT UNPAUSE, so that only a restart ends a pause that was set too long.
+// CLIENT UNPAUSE is never held. Redis holds it too, but then only a restart can end a pause that
+// was set too long by mistake.
 bool Pause::holds(const Turn& turn) {
     return left() > Duration::zero() &&
            (holds_reads_ ? turn.command.name != "client|unpause" : may_write(turn));

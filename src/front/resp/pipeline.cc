@@ -70,7 +70,8 @@ bool Pipeline::has_written() const {
     return false;
 }
 
-// While the results that wait for their turn are large, only the operations before them run.
+// Returns the indexes of the operations that run in the next round. If large results already wait
+// for an earlier reply, only the operations before them run, which bounds the memory.
 std::vector<std::size_t> Pipeline::next_round() const {
     CHECK(model::is_left(done_[said_]), "the replies so far are written before the next round");
     std::size_t held = 0;
@@ -148,8 +149,9 @@ Task<void> Pipeline::run(RespService& service, Result<model::Context> context, C
     }
 }
 
-// Else a push could land without the job that it names. After a loss, no write of the pipeline may
-// go on, since the session has been told only now.
+// Fails the writes that follow a failed one. Otherwise they would take effect out of order: a job's
+// id could be pushed to a queue although the job itself was not stored. After a loss in a failover
+// all remaining operations fail, since the client sent them before it knew of the loss.
 void Pipeline::give_up_after(std::size_t failed) {
     const bool is_lost = model::is_lost_in_failover(done_[failed].error());
     const Error why =

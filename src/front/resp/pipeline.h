@@ -22,14 +22,15 @@ namespace distkv::resp {
 
 class Pipeline {
 public:
-    // Takes only commands of a single operation: others may answer for several keys, or none.
+    // Whether the plan can join a pipeline, which pairs each command with exactly one operation.
     static bool takes(const Plan& plan) { return plan.ops.size() == 1; }
 
     // Moves the plan's operation into the pipeline. The pipeline must not be full.
     void add(Plan& plan, const Command& command, Statistics::Calls& calls);
     // Whether the pipeline has an operation that a GET in this slot must not overtake.
     [[nodiscard]] bool holds_back(SlotId slot) const;
-    // For the levels with snapshots: whether all would be one request, or one snapshot.
+    // For the levels prefix and causal: whether the pipeline would still be a single request, or
+    // the reads of a single snapshot, with this operation added.
     [[nodiscard]] bool keeps_order_with(const model::Op& op) const;
     // The buffer for the replies to commands that were answered meanwhile.
     [[nodiscard]] Bytes& answered() { return answered_; }
@@ -61,7 +62,8 @@ private:
         const Command* command;
         Statistics::Calls* calls;   // Of its command.
         std::size_t answered_from;  // Where the replies after its own begin in `answered_`.
-        bool runs_alone = false;    // It was refused together with others, perhaps for their sake.
+        // Its request was refused as a whole, perhaps for another operation.
+        bool runs_alone = false;
     };
 
     [[nodiscard]] bool has_written() const;

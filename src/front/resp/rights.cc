@@ -18,8 +18,9 @@ bool is_for_strangers(const Command& command) {
            command.name == "reset";
 }
 
-// A client may send the next commands before it has the answer to one of these. If it is refused
-// for a reason that passes, they would run outside their transaction, or in another keyspace.
+// Whether the command changes how later commands run. A client may have sent those already. If this
+// one is refused for a temporary reason, they would run outside their transaction or in another
+// keyspace, so the connection is closed instead.
 bool governs_later_commands(const Command& command) {
     constexpr ByteView kNames[] = {"multi", "begin", "watch", "select", "consistency", "session"};
     return std::ranges::count(kNames, command.name) > 0;
@@ -77,7 +78,8 @@ void take_own_keyspace(Connection& client) {
     client.own_keyspace = client.login.user().keyspace;
 }
 
-// What the client has begun under other rights must be allowed under those that it has now.
+// Applies new rights to what the client has already begun: its transaction, subscriptions,
+// tracking, MONITOR and blocked command.
 void judge_again(RespService& service, Connection& client) {
     renew_permit(client);
     client.fail_transaction("The rights of its user have changed");
@@ -97,7 +99,7 @@ void judge_again(RespService& service, Connection& client) {
     Waiters::Waiter* const waiter = service.waiters().find(client.id);
     if (waiter != nullptr &&
         client.permit.check(command_table(), blocked->command, blocked->words)) {
-        // Hanging up at once could lose an element that it is just taking.
+        // Closing the connection at once could lose an element that its attempt is just taking.
         waiter->release(Waiters::Waiter::Release::kClientIsGone);
     }
 }
@@ -193,7 +195,8 @@ void apply_user_change(RespService& service, Connection& client) {
         return;
     }
     if (!client.login.is_valid() || has_lost_own_keyspace(client)) {
-        client.permit = commands::Permit({}, {});  // It may run until it next waits.
+        // The session may still run commands until it next waits, so it gets no rights.
+        client.permit = commands::Permit({}, {});
         client.hang_up();
         return;
     }

@@ -10,7 +10,8 @@ namespace distkv::resp {
 Result<void> check_rights(RespService& service, Connection& client, const Command& command,
                           wire::RespArguments words);
 
-// The gate (commands/gate.h) for the commands of a connection.
+// The gate for the commands of a connection: checks the words (commands/gate.h), and then the
+// client's rights. The common case, a user whose rights allow the command outright, is inline.
 inline Result<const Command*> admit(RespService& service, Connection& client,
                                     wire::RespArguments words) {
     using commands::Caller;
@@ -41,9 +42,10 @@ void start_afresh(RespService& service, Connection& client);
 void enter_keyspace(Connection& client, service::Keyspace keyspace,
                     std::optional<std::uint64_t> number = {});
 
-// Libraries send the database of their URL as a SELECT when they connect, and some go on if that is
-// refused. What was meant for a pinned keyspace would then be written to `default`. So a connection
-// that has done nothing yet has no keyspace after a refusal, until a SELECT succeeds.
+// Libraries send the database of their URL as a SELECT when they connect, and some carry on if it
+// is refused. Data that was meant for a pinned keyspace would then be written to `default`. So if a
+// connection has done nothing yet, a refused SELECT leaves it without a keyspace until another
+// SELECT succeeds.
 void note_refused_select(Connection& client);
 
 // Some clients go on after a failed login too. If `default` needs no password, they would work as
@@ -51,7 +53,8 @@ void note_refused_select(Connection& client);
 // taken for `default`, until it logs in.
 void note_refused_login(RespService& service, Connection& client, ByteView user);
 
-// A connection is closed if its user gets another keyspace: it may have begun work in the old one.
+// Whether the user's own keyspace has changed since the client logged in. The connection is then
+// closed, because it may have begun work in the old one.
 bool has_lost_own_keyspace(const Connection& client);
 
 // Ends whatever connections may no longer do, after the users have changed.

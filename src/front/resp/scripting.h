@@ -32,7 +32,7 @@ public:
             keep(script);
         }
     }
-    [[nodiscard]] std::uint64_t loads() const { return loads_; }  // Of code that was new.
+    [[nodiscard]] std::uint64_t loads() const { return loads_; }  // Counts new scripts.
     [[nodiscard]] std::size_t size() const { return recent_.size() + older_.size(); }
     [[nodiscard]] std::size_t code_bytes() const;
 
@@ -43,7 +43,7 @@ private:
     using Scripts = std::map<Bytes, KnownScript, std::less<>>;
     Scripts recent_;
     Scripts older_;
-    Bytes last_loaded_;  // Its SHA-1.
+    Bytes last_loaded_;  // The SHA-1 of the script that was loaded last.
     std::size_t recent_bytes_ = 0;
     std::uint64_t loads_ = 0;
 };

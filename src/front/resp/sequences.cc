@@ -58,7 +58,8 @@ Task<Result<void>> Sequences::renew(Block& block, model::Context context, ByteVi
     const std::uint64_t size =
         std::min(std::max(was_quick ? 2 * block.size : 1, block.callers), kBlockSizeMax);
     context.level =
-        model::Level::kStrong;  // Also at none: all clients of the node share the block.
+        // Even at level none, since all clients of the node share the block.
+        model::Level::kStrong;
     context.write_level = model::WriteLevel::kStrong;
     std::vector<model::Op> ops{commands::lease_of(name, size)};
     const model::Reply reply =

@@ -14,7 +14,8 @@ public:
     static constexpr std::size_t kNameBytesMax = 1024;
     static constexpr std::size_t kBlocksMax = 4096;  // Further sequences lease number by number.
     static constexpr std::uint64_t kBlockSizeMax = 16'384;
-    // So a node hands out no number long after others have passed it, or after a FLUSHDB.
+    // A block expires after this time. Otherwise a quiet node could hand out a number long after
+    // the other nodes have passed it, or long after a FLUSHDB.
     static constexpr Duration kLapsesAfter = std::chrono::seconds(1);
 
     struct Number {
@@ -36,7 +37,7 @@ private:
         std::uint64_t left = 0;
         std::uint64_t size = 0;
         MonoTime lapses;
-        std::uint64_t callers = 0;  // It stays in the map while there are some.
+        std::uint64_t callers = 0;  // The block stays in the map while callers use it.
         bool is_leasing = false;
         world::Signal leased;
     };

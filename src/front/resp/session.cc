@@ -65,7 +65,7 @@ RespSession::~RespSession() {
 
 Task<void> RespSession::run() {
     if (!client_.login && !service_.users().is_open()) {
-        log_in(service_, client_, {});  // A stranger must not stay silent for long.
+        log_in(service_, client_, {});  // This starts the idle timeout for clients without a login.
     }
     for (bool has_room = true;;) {
         bool goes_on = false;
@@ -329,7 +329,8 @@ Task<void> RespSession::wait_for(Turn& turn) {
     }
 }
 
-// A node that knows no users yet has a stranger's limits for all, so the request may be right.
+// Until a node knows its users, it applies the low limits of a client without a login to everyone.
+// The request may then be valid, so the client is told to try again.
 void RespSession::answer_protocol_error() {
     ++service_.counters().protocol_errors;
     RespWriter(replies_, client_.version)
@@ -375,7 +376,7 @@ void RespSession::begin_command() {
     }
 }
 
-// The reply begins at `before`. A command that was refused is null.
+// The command's reply begins at offset `before`. `command` is null if the command was refused.
 void RespSession::end_command(const Command* command, RespWriter& out, std::size_t before) {
     service_.count_errors(out, command);
     if (replies_.size() >= kRepliesBytesMax && command != nullptr && !blocks(*command)) {
@@ -474,8 +475,10 @@ bool RespSession::join_pipeline(const Command& command, RespArguments words) {
     return true;
 }
 
-// Commands that only add take nothing from a waiter, so a pipeline of pushes stays one request.
-// Scripts count as such: else one waiting worker would make all scripts of a queue go one by one.
+// Whether the command may join a pipeline that has already added to a key on which clients are
+// blocked. The blocked clients must be served before a later command can take the element. A
+// command that only adds takes nothing, so a pipeline of pushes stays one request. Scripts are
+// allowed too, or a single waiting worker would make all scripts of a job queue run one by one.
 bool RespSession::may_precede_offer(const Command& command) const {
     const model::Op& op = plan_.ops.front();
     const bool may_replace = !std::holds_alternative<model::Call>(op.action) &&
@@ -490,8 +493,9 @@ void RespSession::add_to_pipeline(const Turn& turn) {
     pipeline_.add(plan_, turn.command, service_.statistics().calls_of(turn.command));
 }
 
-// A pipeline costs a sync, however long it is. So it takes what else has arrived, but waits for
-// nothing. Returns whether there was more. run() notices a broken connection by itself.
+// Reads what else has already arrived, without waiting. A pipeline costs one disk sync however long
+// it is, so a longer one is cheaper. Returns whether there was more. A broken connection is left
+// for run() to notice.
 Task<bool> RespSession::read_on() {
     may_have_more_ = false;
     World& world = service_.world();
@@ -515,7 +519,8 @@ Task<bool> RespSession::answer_pipeline() {
     const Turn first{service_, client_, *command_, {}, out};
     const std::uint64_t rights_version = client_.rights_version;
     while (!pipeline_.is_empty()) {
-        // A client that does not read its replies could put off a round for as long as it likes.
+        // Rights were checked when the commands arrived. A client that does not read its replies
+        // could delay a round until long after they were revoked, so they must still be the same.
         auto context = client_.rights_version == rights_version
                            ? context_of(first, pipeline_.ops())
                            : fail(Errc::kRetry, "the user's rights have changed meanwhile");

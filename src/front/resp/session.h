@@ -109,7 +109,7 @@ private:
     wire::RespRequestDecoder decoder_;
     Bytes early_;  // Received while a command waits, whose words are in the decoder.
     Bytes replies_;
-    std::size_t sent_last_ = 0;  // Bytes. The next replies are likely to be as long.
+    std::size_t sent_last_ = 0;  // Replies reserve this many bytes, the size of the last write.
     Plan plan_;
     Pipeline pipeline_;
     std::vector<Bytes> awaited_;  // Keys that the pipeline will offer to waiters.
@@ -119,14 +119,14 @@ private:
     bool may_have_more_ = false;        // The last read has filled its buffer.
     bool is_greeted_ = false;
     bool has_rate_ = false;  // Its user has maxrequests.
-    // How long the next command must wait for that; nullopt if it would be too long.
+    // How long the next command must wait for its user's rate; nullopt if that exceeds the timeout.
     std::optional<Duration> delay_;
     bool idle_ = false;
     bool leaving_ = false;
     bool sits_out_pause_ = false;
-    bool has_timeout_ = false;  // Its last blocking command.
+    bool has_timeout_ = false;  // Whether the last blocking command had a timeout.
 
-    // Replies and pushes take turns: a stream has one write under way.
+    // A stream allows one write at a time, so replies and pushes take turns.
     bool writing_ = false;
     world::Signal written_;
     world::Scope sending_pushes_;

@@ -64,7 +64,7 @@ Statistics::Statistics(World& world)
       slow_ids(world.shared_tally("slow commands")),
       reactors(world, *this) {
     for (const ByteView code : kKnownErrors) {
-        known_errors[code] = 0;  // Prometheus misses the first error of a series that is new.
+        known_errors[code] = 0;  // Prometheus sees no increase in a series that starts at 1.
     }
 }
 

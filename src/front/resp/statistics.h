@@ -95,8 +95,8 @@ struct Statistics {
 
     std::vector<Calls> calls;  // In the order of all_commands().
     std::map<std::string, std::uint64_t> errors;
-    // For Prometheus: no reset clears these two. A code that a script has made up may be a user's
-    // data, so it counts as "other".
+    // The next two members are for Prometheus, so CONFIG RESETSTAT leaves them alone. An error code
+    // that a script has made up may contain user data, so it is counted as "other".
     std::map<ByteView, std::uint64_t> known_errors;
     // Writes that followed a weaker read, by their keyspace and by the level of that read.
     std::map<std::pair<std::string, model::Level>, std::uint64_t> mixed_levels;
@@ -111,8 +111,9 @@ struct Statistics {
     world::Counterparts<Statistics> reactors;
 };
 
-// Times the commands of one connection. Like Stopwatch, it reads the clock once for all that are
-// answered together. They share that time, and the first stands for them in the slow log.
+// Times the commands of one connection. Reading the clock is costly, so like service::Stopwatch it
+// does that once for all commands that are answered together. They share the time, and the first of
+// them represents the batch in the slow log.
 class CommandWatch {
 public:
     CommandWatch(World& world, Statistics& statistics);

@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::size_t kAudiencesBytesMax = 4096;
 
-// A notification tells of a key, so it goes only to those who may see that key.
+// The key that a notification is about. Only subscribers whose rights cover it get the
+// notification.
 struct About {
     ByteView keyspace;
     ByteView key;
@@ -187,7 +188,7 @@ void Channels::notify_of_miss(const Keyspace& keyspace, ByteView key) {
 }
 
 void Channels::hear_of_miss(const Keyspace& keyspace, ByteView key) {
-    // A database may be heard under the id that stands in for it.
+    // The search is by name, since a numbered database may be watched under its placeholder id.
     const auto heard = std::ranges::find_if(heard_, [&keyspace](const auto& each) {
         return each.second.name == keyspace.name && each.second.space == space_of(keyspace);
     });
@@ -234,7 +235,8 @@ void Channels::hear(KeyspaceId keyspace, const model::Event& event) {
     }
 }
 
-// Disconnects the subscribers, so that one that stays connected knows it has missed nothing.
+// Messages may have been missed, so the subscribers are disconnected. As in Redis, a subscriber
+// that stays connected can then be sure that it has missed nothing.
 void Channels::miss(KeyspaceId keyspace, model::SlotRange /*slots*/) {
     for (const Subscribers& subscribers : spaces_[heard_.at(keyspace).space]) {
         for (const auto& [name, clients] : subscribers) {

@@ -21,10 +21,11 @@ public:
           watch_(world, cluster, model::Topic::kMessages, *this),
           reactors_(world, *this) {}
 
-    // Keyspaces with the same space share their channels. All numbered databases have the same.
+    // Returns the id of the set of channels that a keyspace uses. All numbered databases share one.
     static KeyspaceId space_of(const service::Keyspace& keyspace);
 
-    // Returns when every later message for that client will be heard. It has chosen its keyspace.
+    // Returns once this node is sure to receive every later message for the client's keyspace,
+    // which must be set.
     Task<Result<void>> prepare(const Connection& client, time::Budget budget);
 
     // prepare() must have succeeded for the client.
@@ -43,15 +44,15 @@ public:
                                                          wire::RespArguments named) const;
     [[nodiscard]] bool has_subscribers(const service::Keyspace& keyspace) const;
 
-    // A read is in no log, so only this node's subscribers hear of it.
+    // Sends the keymiss notification. Reads are in no log, so only this node's subscribers get it.
     void notify_of_miss(const service::Keyspace& keyspace, ByteView key);
 
 private:
     struct Heard {
         KeyspaceId space;
         std::string name;
-        // What the channels of notifications call it. Subscribers of one keyspace may know it by
-        // its name, by its number, or as their database 0, and each hears only its own word.
+        // The names of the keyspace in notification channels. A subscriber may know it by its name,
+        // by its number or as its own database 0, and receives only the channels with that name.
         std::set<std::string> labels;
     };
     using Space = std::array<Subscribers, Subscriptions::kKinds>;

@@ -137,7 +137,7 @@ void Tracking::adjust(const Connection& client, std::span<const model::Op> ops,
 }
 
 Duration Tracking::age(const Connection& client) {
-    // Within EXEC, pushes wait behind the reply.
+    // Inside EXEC, invalidations are still queued behind the reply, so no age can be promised.
     Duration oldest = client.pushes.empty() ? Duration() : consistency::kAnyAge;
     for (const auto& [keyspace, watch] : watches_) {
         if (watch.clients.contains(client.id)) {
@@ -216,7 +216,7 @@ void Tracking::forget(Watch& watch, Readers::iterator key, ByteView writer) {
     watch.readers.erase(key);
 }
 
-// Without keys, the client drops all that it has.
+// An empty set of keys tells the client to drop its whole cache.
 void Tracking::invalidate(std::uint64_t id, std::set<Bytes> keys) {
     Connection& client = *clients_.at(id);
     const Tracked& how = *client.tracked;

@@ -40,7 +40,8 @@ public:
     void adjust(const Connection& client, std::span<const model::Op> ops,
                 model::Context& context) const;
 
-    // The client has been sent the invalidations of all writes acknowledged this long ago.
+    // Returns the staleness of the client's cache: it has been sent the invalidations for all
+    // writes that were acknowledged at least this long ago.
     Duration age(const Connection& client);
 
     [[nodiscard]] std::size_t clients() const { return clients_.size(); }

@@ -92,7 +92,8 @@ Task<Result<bool>> WaitingLines::offer(KeyspaceId keyspace, std::vector<Bytes> k
         .has_value();
 }
 
-// Clients that came later do not get the offer, or a busy queue would hold its writer for ever.
+// Passes an offer to the next waiter in the line. Clients that blocked after the offer was made do
+// not get it, or a busy queue could delay the writer's reply indefinitely.
 void WaitingLines::hand_on(const Line& line, std::uint64_t offer) {
     const auto open = offers_.find(offer);
     if (open == offers_.end()) {
@@ -102,7 +103,8 @@ void WaitingLines::hand_on(const Line& line, std::uint64_t offer) {
         if (waiter->first_offer_.value_or(UINT64_MAX) <= offer &&
             !waiter->offers_tried_.contains(offer) && waiter->offers_next_.insert(offer).second) {
             open->second->add_holder();
-            // Not wake(): the event of the same write would then wake the next one beside it.
+            // wake() would mark this waiter as woken. The change event of the same write would then
+            // wake a second waiter for one element.
             waiter->call_(waiter->attempt_);
             if (!waiter->shares()) {
                 return;
@@ -176,7 +178,8 @@ void WaitingLines::Ticket::found_nothing() {
     }
 }
 
-// With several keys it keeps its turn: it may have taken from a key that did not wake it.
+// A waiter on several keys passes its turn on when it leaves. It may have been served from another
+// key than the one that woke it, whose element is then still there.
 void WaitingLines::Ticket::served(bool took_the_last) {
     has_turn_ = has_turn_ && positions_.size() > 1;
     if (took_the_last) {
@@ -276,13 +279,15 @@ void Waiters::Waiter::set_awaits(bool awaits) {
             if (awaits) {
                 there.awaited_.emplace(wanted.keyspace, key);
             } else {
-                there.awaited_.extract({wanted.keyspace, key});  // Only one of them.
+                // Removes one entry; other waiters may have the same key.
+                there.awaited_.extract({wanted.keyspace, key});
             }
         }
     });
 }
 
-// The attempt waits for the answer. A change that the line has heard before is then not missed.
+// The attempt starts only after the first reactor has answered with the last change that it has
+// heard of, and reads at least that state. So no change can fall between an attempt and the wait.
 Task<Result<void>> Waiters::Waiter::begin_attempt(model::Context& context) {
     attempt_ = ++all_.last_attempt_;
     const auto begin = [client = options_.client, attempt = attempt_](Waiters& keeper) {
@@ -316,7 +321,8 @@ void Waiters::Waiter::served(bool took_the_last) {
     tell_ticket([took_the_last](WaitingLines::Ticket& ticket) { ticket.served(took_the_last); });
 }
 
-// Offers begin here: a client that does not read its earlier replies must not hold writers back.
+// A waiter accepts offers only from here on. Before, it may be stuck sending earlier replies to a
+// client that does not read them, which must not delay the writers.
 Task<Result<void>> Waiters::Waiter::wait() {
     if (options_.takes && !awaits_) {
         tell_ticket([](WaitingLines::Ticket& ticket) { ticket.take_offers(); });

@@ -1,8 +1,9 @@
 // The clients of this reactor that are blocked on keys (commands/blocking.h).
 //
-// The first reactor keeps the lines of the whole node (WaitingLines), so that its clients are
-// woken in one order. A waiter tells its ticket there what it does, and is called when its turn
-// comes. Every reactor knows the keys that are awaited, so other writes cost no message.
+// Clients must be woken in the order in which they blocked, whichever reactor serves them. So the
+// first reactor keeps the lines of the whole node (WaitingLines). Each Waiter has a Ticket there,
+// reports its attempts to it, and is called back when its turn comes. Every reactor knows which
+// keys are awaited, so writes to other keys cost no message.
 #pragma once
 
 #include <list>
@@ -34,7 +35,8 @@ public:
         Kind kind = Kind::kList;
     };
 
-    // A long line, or a partition without a leader, delays the answer to a write no longer.
+    // The longest that an offer delays the reply to a write, for example while a partition has no
+    // leader.
     static constexpr Duration kOfferedFor = std::chrono::seconds(1);
 
     WaitingLines(World& world, service::Cluster& cluster)
@@ -78,7 +80,8 @@ public:
     Hlc begin_attempt(std::uint64_t number);
     void found_nothing();
     void take_offers() { first_offer_ = all_.last_offer_ + 1; }
-    // Leaves the lines. Unless it `took_the_last` element, its offers stay open until its end.
+    // Leaves the lines. Unless the waiter `took_the_last` element, its offers pass to the next
+    // waiter, and stay open until the ticket is destroyed.
     void served(bool took_the_last);
 
 private:
@@ -96,7 +99,7 @@ private:
     std::vector<std::pair<Lines::iterator, Line::iterator>> positions_;
     bool is_woken_ = false;
     bool has_turn_ = false;  // It was woken, and its attempt has not succeeded yet.
-    std::optional<std::uint64_t> first_offer_;  // It gets those made since it began to wait.
+    std::optional<std::uint64_t> first_offer_;  // The waiter gets the offers from this number on.
     std::set<std::uint64_t> offers_next_;       // They need an attempt that has not begun yet.
     std::set<std::uint64_t> offers_tried_;      // The attempt under way answers them.
 };
@@ -106,15 +109,17 @@ public:
     class Waiter;
 
     Waiters(World& world, service::Cluster& cluster) : world_(world), lines_(world, cluster) {}
-    ~Waiters() { tickets_.clear(); }  // A ticket that leaves calls the next, through `reactors_`.
+    // A destroyed ticket calls the next one through `reactors_`, so tickets go first.
+    ~Waiters() { tickets_.clear(); }
     Waiters(const Waiters&) = delete;
     Waiters& operator=(const Waiters&) = delete;
 
-    // Returns the client's waiter once it has found nothing, even while it looks again; else null.
+    // Returns the client's waiter if an attempt has found nothing, even during a retry; otherwise
+    // null.
     [[nodiscard]] Waiter* find(std::uint64_t client) const;
     [[nodiscard]] std::size_t size() const { return waiters_.size(); }
 
-    // Adds to `keys` those that the operations may add to, and that a client waits to take from.
+    // Appends to `keys` each key that the operations may add to and on which a client is blocked.
     void note_awaited(KeyspaceId keyspace, std::span<const model::Op> ops,
                       std::vector<Bytes>& keys) const {
         if (!awaited_.empty()) {
@@ -133,12 +138,12 @@ private:
     std::map<std::uint64_t, Waiter*> waiters_;  // By their clients.
     std::uint64_t last_attempt_ = 0;
     std::multiset<std::pair<KeyspaceId, Bytes>> awaited_;    // On all reactors.
-    WaitingLines lines_;                                     // Empty but on the first reactor.
+    WaitingLines lines_;  // Only the first reactor uses this.
     std::map<std::uint64_t, WaitingLines::Ticket> tickets_;  // In those lines, by their clients.
     world::Counterparts<Waiters> reactors_{world_, *this};
 };
 
-// A client has at most one at a time.
+// One blocked command. A client has at most one at a time.
 class Waiters::Waiter {
 public:
     struct Options {

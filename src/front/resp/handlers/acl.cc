@@ -28,7 +28,7 @@ std::string with_blanks(const std::vector<std::string>& words) {
     return line;
 }
 
-// A rule may name a command of Redis that is not here, so that its rules can be taken over.
+// Rules may also name Redis commands that DistKV lacks, so that an existing ACL can be copied.
 bool is_known_to_rules(ByteView name) {
     return command_table().find(name) != nullptr || commands::is_not_built(name) ||
            name == "admin" || name == access::kMonitor || name == access::kKeyspaceAdmin ||
@@ -55,7 +55,7 @@ Task<Result<void>> set_user(Turn& turn) {
     }
     const Result<void> done = co_await turn.service.users().set(
         turn.client.login, name, std::move(rules), turn.service.budget());
-    // Words that are no rules stay out of the log: one may be a password that lacks its '>'.
+    // Rules that did not parse stay out of the log, since one may be a password that lacks its '>'.
     const bool were_rules = done || done.error().code == Errc::kUnknown;
     turn.service.audit().note({AuditEntry::kAct, turn.client.login.user().name, turn.client.peer,
                                "acl|setuser", were_rules ? act : name + " (failed)"});
@@ -197,7 +197,7 @@ void acl_dryrun(Turn& turn) {
     denial ? turn.out.bulk("User " + user.name + ' ' + denial->text()) : turn.out.simple("OK");
 }
 
-// The world's random numbers can be predicted, but not what the cluster's key makes of them.
+// The world's random numbers are predictable, so they are hashed with the cluster's secret key.
 void acl_genpass(Turn& turn) {
     constexpr std::int64_t kBitsMax = 4096;
     const std::int64_t bits = turn.words.size() == 2 ? 256 : integer_in(turn.words[2]).value_or(0);

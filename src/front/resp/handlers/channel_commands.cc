@@ -9,7 +9,7 @@ using Kind = Subscriptions::Kind;
 namespace {
 
 constexpr std::size_t kSubscribedBytesMax = std::size_t{32} << 20;  // Per connection.
-// Each message is matched with each pattern anew, at the cost of all clients.
+// Every message is matched against every pattern, which delays all clients of the reactor.
 constexpr std::size_t kSubscribedPatternBytesMax = base::Glob::kPiecesAfterStarMax;
 
 // A confirmation is a push, so CLIENT REPLY does not silence it.
@@ -58,7 +58,7 @@ Task<Result<void>> subscribe(Turn& turn) {
                 std::to_string(kSubscribedBytesMax) + " bytes in total");
         }
     }
-    // No request to a partition follows, so nothing else would notice that it has been dropped.
+    // SUBSCRIBE sends no request to a partition, so only this check notices a dropped keyspace.
     const KeyspaceId chosen = CO_TRY(keyspace_of(turn));
     if (const auto now =
             turn.service.cluster().topology().find_keyspace(turn.client.keyspace->name);

@@ -82,7 +82,8 @@ void write_docs(const Command& command, RespWriter& out) {
     }
 }
 
-// A reply is judged only once it is whole, and each name may add kilobytes to it.
+// The limit on a reply's size applies only once the reply is complete, and each name may add
+// kilobytes to it. So the number of names is bounded in advance.
 Result<void> check_few_names(const Turn& turn) {
     constexpr std::size_t kNamesMax = 2048;
     if (turn.words.size() - 2 > kNamesMax) {

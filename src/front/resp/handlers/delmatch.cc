@@ -20,7 +20,8 @@ struct Deletion {
     bool deletes = false;
     service::ScanFrom from = {};
     std::optional<Hlc> start = {};
-    std::vector<Bytes> spared_children = {};  // The prefixes of those that the pattern may match.
+    // The prefixes of child keyspaces that the pattern may match. Their keys are not deleted.
+    std::vector<Bytes> spared_children = {};
 };
 
 Result<Deletion> deletion_in(wire::RespArguments words) {
@@ -67,7 +68,7 @@ Result<void> choose_keyspace(const Turn& turn, Deletion& asked, model::Context& 
     return {};
 }
 
-// See commands/keys/older.cc.
+// Makes a call of one of the internal commands in commands/keys/older.cc.
 model::Op step_of(ByteView row, ByteView key, Hlc start) {
     const std::string text = to_string(start);
     const ByteView words[] = {row, key, text};
@@ -97,15 +98,20 @@ Task<Result<std::size_t>> run_steps(Turn& turn, model::Context context,
     co_return failed ? std::unexpected(*failed) : Result<std::size_t>(sum);
 }
 
-// The start is the newest write of any partition, so it covers all that was acknowledged, whatever
+// Chooses the start of a deletion: only keys that were written up to that stamp are deleted.
+//
+// The start is the newest write of any partition, so it covers all acknowledged writes, whatever
 // this node's clock says. A leader with a slow clock could still stamp a later write below it. So
-// the deletion begins only when every leader has passed it.
+// this function returns only when the clock of every leader has passed the start.
 Task<Result<Hlc>> begin_deletion(Turn& turn, model::Context context) {
     constexpr Duration kPause = std::chrono::milliseconds(50);
     service::Cluster& cluster = turn.service.cluster();
-    context.passes_closed = true;  // It leaves out the children. Nothing is read or written here.
+    // This leaves out the child keyspaces. It is safe, since no key is read or written here.
+    context.passes_closed = true;
     const Hlc start = CO_TRY(co_await cluster.scans().count_keys(context)).at;
-    context.seen = {};  // A session would lift the stamp of its own request, and of no other.
+    // The session is left out. It would raise the stamp of this one request, and so hide a slow
+    // clock.
+    context.seen = {};
     context.session = nullptr;
     while (start != Hlc{}) {
         std::vector<model::Op> ops;
@@ -124,7 +130,8 @@ Task<Result<Hlc>> begin_deletion(Turn& turn, model::Context context) {
     co_return start;
 }
 
-// Anybody can make up a cursor, so each page is noted. The start tells one deletion from the next.
+// A client can make up a cursor and skip the first page, so the audit log records every page. The
+// start stamp shows which pages belong to one deletion.
 void note_page_in_audit(Turn& turn, Hlc start) {
     turn.service.audit().note(
         {.user = turn.client.login.user().name,
@@ -135,7 +142,7 @@ void note_page_in_audit(Turn& turn, Hlc start) {
          .is_step = true});
 }
 
-// A scan goes on into the children, and its cursor says so.
+// Whether a scan has left the keyspace itself, and has reached its children.
 Result<bool> is_in_a_child(std::uint64_t cursor) {
     return (TRY(model::place_of_cursor(cursor)).word >> model::kChildShift & model::kChildrenMax) !=
            0;
@@ -161,7 +168,8 @@ Task<Result<void>> delmatch(Turn& turn) {
     CO_TRY(choose_keyspace(turn, asked, context));
     service::ScanPage page{};
     const bool begins = asked.deletes && !asked.start;
-    if (begins) {  // It deletes nothing, so a client never loses the start of what it has deleted.
+    // The first call only fixes the start. So a client whose reply is lost can repeat it safely.
+    if (begins) {
         asked.start = CO_TRY(co_await begin_deletion(turn, context));
     } else {
         page = CO_TRY(co_await cluster.scans().scan(context, asked.from));

@@ -13,8 +13,8 @@ using commands::Fold;
 
 namespace {
 
-// Saves the states of a fold, several in one write. They only shorten later folds, so the client
-// hears of no failure, and its session does not rest on them.
+// Saves the intermediate states of a fold as snapshots, several in one write. They only speed up
+// later folds, so a failure is not reported, and the writes stay out of the client's session.
 class StateSaver {
 public:
     StateSaver(RespService& service, model::Context context)
@@ -50,7 +50,7 @@ public:
     }
 
 private:
-    // A fold that times out has saved most of its way, and the next one goes on from there.
+    // Saving this often lets a fold that times out keep most of its progress for the next attempt.
     static constexpr Duration kSaveEvery = std::chrono::milliseconds(250);
     static constexpr Duration kSaveWithin = std::chrono::seconds(1);
     static constexpr std::size_t kSaveBytes = std::size_t{64} << 10;
@@ -82,7 +82,7 @@ Task<Result<Fold>> fold_stream(Turn& turn) {
         co_return refuse("ERR there is no reducer {}; load it with FUNCTION LOAD",
                          commands::in_quotes(turn.words[2]));
     }
-    // The library may be replaced during the fold.
+    // The code is copied, because the library may be replaced while the fold waits.
     const Bytes sha = found->library->sha;
     const Bytes code = found->library->code;
     const Bytes function = found->function->name;

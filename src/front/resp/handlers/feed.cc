@@ -116,7 +116,8 @@ Task<Result<void>> say_feed(Turn& turn) {
 
 }  // namespace
 
-// A LOST here concerns the cursor, so it does not count as told to the connection's session.
+// A LOST error here is about the feed's cursor, not about the connection's session. So it bypasses
+// say_failure(), which would record the session's own loss as reported.
 Task<void> feed(Turn& turn) {
     if (const Result<void> said = co_await say_feed(turn); !said) {
         turn.out.error(error_text(said.error(), false));

@@ -22,7 +22,7 @@ constexpr ByteView kHelloNeedsLogin =
 
 using Credentials = service::Logins::Credentials;
 
-// Returns true if it has replied with an error. A client that had logged in then stays who it was.
+// Returns true if the login failed and the error is written. The client keeps any earlier login.
 Task<bool> fails_to_log_in(Turn& turn, Credentials given) {
     auto login =
         co_await turn.service.logins().by_password(given, turn.client.peer, turn.service.budget());
@@ -86,7 +86,7 @@ Result<Hello> hello_in(wire::RespArguments words, RespVersion now) {
     return hello;
 }
 
-// A node advertises one endpoint, which stands for all four types.
+// A node advertises only one endpoint, so the four endpoint types all mean the same.
 Result<Notices> notices_in(wire::RespArguments words) {
     constexpr ByteView kTypes[] = {"INTERNAL-IP", "INTERNAL-FQDN", "EXTERNAL-IP", "EXTERNAL-FQDN",
                                    "NONE"};

@@ -8,8 +8,9 @@ namespace distkv::resp {
 
 namespace answer {
 
-// A handler that returns a result has written nothing if it fails. These two answer with its error,
-// and take an unknown outcome for that of a read. So a handler tells of a failed write itself.
+// A handler may return a Result, provided that it has written nothing when it fails. These two
+// adapters then write the error. They word an unknown outcome as for a read, so a handler that
+// writes must report a failed write itself.
 template <Result<void> (*kHandler)(Turn&)>
 void or_error(Turn& turn) {
     if (Result<void> said = kHandler(turn); !said) {

@@ -7,7 +7,8 @@ namespace distkv::resp::answer {
 
 namespace {
 
-// The client has no number or id, so for it nothing has happened.
+// A number that never reached the client is merely skipped. So even after an unknown outcome the
+// client can safely try again.
 void say_no_number(Turn& turn, Error why) {
     why.code = why.code == Errc::kUnknown ? Errc::kRetry : why.code;
     say_failure(turn, std::move(why), true);
@@ -15,8 +16,9 @@ void say_no_number(Turn& turn, Error why) {
 
 }  // namespace
 
-// A reactor's clock never repeats a stamp, unless the node starts on an older copy of its disk. The
-// random number of the start covers that.
+// An id is made of a stamp, the node, the reactor and a random number drawn when the node started.
+// A reactor's clock never repeats a stamp, unless the node starts on an older copy of its disk; the
+// random number covers that case.
 Task<void> id(Turn& turn) {
     World& world = turn.service.world();
     const auto made = co_await world::with_deadline(

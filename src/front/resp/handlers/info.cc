@@ -24,7 +24,7 @@ struct Totals {
     };
 
     std::map<ByteView, std::uint64_t> fields;  // By their names in INFO; kbps in bytes.
-    std::map<std::size_t, Calls> calls;        // By their places in all_commands().
+    std::map<std::size_t, Calls> calls;  // By their indexes in all_commands().
     std::map<std::string, std::uint64_t> errors;
 };
 
@@ -131,7 +131,7 @@ using distkv::time::Duration;
 
 namespace {
 
-// Clients ask when they connect, and must not hang while keys cannot be counted.
+// Libraries send INFO when they connect, and must not hang if the keys cannot be counted.
 constexpr Duration kInfoTimeout = 500ms;
 
 // Facts that are gathered once for all sections.
@@ -228,7 +228,7 @@ std::string memory(const Facts& facts) {
     return text;
 }
 
-// Clients wait until a server that is loading has its data.
+// Libraries wait while `loading` is 1, so it is 1 until the node knows its keyspaces.
 std::string persistence(const Facts& facts) {
     const auto found =
         facts.turn.service.cluster().topology().find_keyspace(service::kDefaultKeyspace);
@@ -292,7 +292,7 @@ std::string commandstats(const Facts& facts) {
     return text;
 }
 
-// Returns the end of the bucket that holds it, in microseconds.
+// Returns the upper bound, in microseconds, of the bucket that holds the percentile.
 std::string percentile(const metrics::Histogram& histogram, std::uint64_t per_thousand) {
     std::uint64_t all = 0;
     for (std::size_t bucket = 0; bucket < metrics::Histogram::kBuckets; ++bucket) {
@@ -379,7 +379,8 @@ Task<void> count_keys(Facts& facts) {
     service::Cluster& all = turn.service.cluster();
     const auto budget =
         distkv::time::Budget::starting(turn.service.world().mono_now(), kInfoTimeout);
-    // Libraries may send INFO before their login or SELECT, so it is no use of the keyspace.
+    // Libraries may send INFO before AUTH or SELECT, so it must not settle their choice of
+    // keyspace.
     const Connection::Choice choice = turn.client.choice;
     const auto selected = context_of(turn);
     turn.client.choice = choice;
@@ -438,7 +439,8 @@ Task<void> info(Turn& turn) {
     turn.out.verbatim("txt", wanted_sections(facts));
 }
 
-// Only the keys of the selected database are counted. Their section is the last.
+// Inside MULTI, only the selected database's keys are counted. The partition's count is appended to
+// the text, which ends with the Keyspace section.
 Task<void> info_in_transaction(Turn& turn, const model::OpReply& counted) {
     if (const auto* const refusal = std::get_if<Error>(&counted.answer)) {
         turn.out.error(refusal->detail);

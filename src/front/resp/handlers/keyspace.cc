@@ -66,7 +66,8 @@ Task<Result<void>> flush_databases(Turn& turn, model::Context context) {
     std::vector<std::uint64_t> databases(service::kDatabases);
     std::iota(databases.begin(), databases.end(), 0);
     if (!consistency::is_scratch(context.level)) {
-        // Another node may have made a database just now.
+        // An empty change brings this node's copy of the directory up to date, since another node
+        // may have just created a database.
         CO_TRY(co_await cluster.change_settings({}, context.budget));
         databases = cluster.facts().databases;
     }
@@ -163,7 +164,7 @@ Task<Result<void>> scan(Turn& turn) {
     co_return Result<void>();
 }
 
-// A walk may show a key twice when partitions move meanwhile; KEYS does not.
+// A walk may return a key twice if partitions move meanwhile, so duplicates are removed.
 Task<Result<void>> keys(Turn& turn) {
     const auto context = CO_TRY(context_of(turn));
     const auto pattern = CO_TRY(base::Glob::parse(turn.words[1]));

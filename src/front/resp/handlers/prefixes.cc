@@ -201,7 +201,8 @@ Result<const Command*> admit_in_multi(RespService& service, Connection& client,
     return inner->name == "exec" ? inner : &command;
 }
 
-// A command without a plan runs at this node, where no guard can hold it back.
+// A command without a plan runs on this node, where the guard could not prevent it, so it is
+// refused.
 Result<void> guard_transaction(const Turn& exec, const Transaction& transaction,
                                std::vector<model::Op>& ops) {
     for (const Queued& queued : transaction.queue) {
@@ -226,7 +227,8 @@ Result<void> guard(const Turn& turn, Plan& plan) {
     }
     Plan inner;
     TRY(make_plan({turn.service, turn.client, command, behind.words, turn.out}, inner));
-    // The partition makes this plan again, so that one answer holds the whole reply.
+    // A guard remembers one encoded reply. So the command travels as its words, and the partition
+    // plans it and encodes the whole reply.
     if (std::holds_alternative<MakePlan>(command.how)) {
         inner.ops = {
             commands::call_of(behind.words, command.flags, command.keys, turn.client.version)};

@@ -37,7 +37,7 @@ Result<model::Op> plan_of_step(const Turn& outer, wire::RespArguments words) {
     }
     auto& call = std::get<model::Call>(plan.ops.front().action);
     call.speaks_resp3 = false;
-    // It may run much later, when the subscribers are others.
+    // The step may run much later, when today's counts of subscribers are meaningless.
     std::erase_if(call.audiences, [](const model::Audience& each) { return each.clients > 0; });
     return std::move(plan.ops.front());
 }

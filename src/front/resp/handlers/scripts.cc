@@ -33,7 +33,8 @@ bool mentions_channels(ByteView text) {
     return std::ranges::any_of(kWords, [text](ByteView word) { return text.contains(word); });
 }
 
-// Other scripts do not pay for the subscribers of this node.
+// A script that publishes needs this node's subscriber counts for its replies. They are sent only
+// if the script mentions channels, so that other scripts do not pay for them.
 std::vector<model::Audience> audiences_for(const Turn& turn, const lua::Script& script) {
     const Channels& channels = turn.service.channels();
     if (!keyspace_of(turn) || !channels.has_subscribers(*turn.client.keyspace) ||
@@ -55,8 +56,9 @@ Result<void> plan_script(const Turn& turn, const lua::Script& script,
     plan.ops.push_back(commands::call_of(script, flags, turn.client.version));
     auto& call = std::get<model::Call>(plan.ops.back().action);
     call.audiences = audiences_for(turn, script);
-    // This tells the script's SELECT where it is. An audience without clients changes no count, so
-    // release 1.0 takes it too, as it would not take a new field.
+    // The script's SELECT needs the name of the selected database. It travels as an audience
+    // without clients, which changes no count. A node of release 1.0 accepts that, but would reject
+    // a new field.
     call.audiences.push_back({.name = Bytes(commands::kSelectedDatabase) + turn.client.database});
     call.rights = turn.client.permit.for_scripts();
     plan.say = commands::say::encoded;
@@ -81,7 +83,8 @@ Result<const KnownScript*> load_script(const Turn& turn, ByteView code) {
     ScriptCache& scripts = turn.service.scripts();
     const std::uint64_t loads = scripts.loads();
     const KnownScript* const known = TRY(scripts.load(code, turn.service.interpreter()));
-    // Another reactor may have forgotten a script that this one still knows.
+    // SCRIPT LOAD always tells the other reactors, since they may have evicted a script that this
+    // one still has.
     if (scripts.loads() != loads || is_subcommand(turn.command)) {
         turn.service.tell_all(
             turn.client, [script = *known](RespService& there) { there.scripts().add(script); });

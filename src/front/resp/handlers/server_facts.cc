@@ -29,8 +29,9 @@ Task<std::vector<SlowLog::Entry>> newest_slow_commands(Statistics& here, std::in
     co_return entries;
 }
 
-// A majority had synced each write before it was acknowledged. Nothing is known of the other
-// replicas, so waiting would not change the answer. The last word is the timeout.
+// Answers WAIT without waiting. A majority had synced each write before it was acknowledged, and
+// nothing is known about the other replicas, so the count cannot grow. The last word is the
+// timeout.
 Result<std::int64_t> other_synced_replicas(const Turn& turn) {
     const auto timeout = integer_in(turn.words.back());
     if (!timeout || *timeout < 0) {
@@ -75,7 +76,7 @@ void role(Turn& turn) {
     turn.out.array(0);
 }
 
-// The id of a database may stand in for that of its keyspace.
+// The id of a numbered database may be a placeholder, so the keyspace's real id is looked up.
 Result<std::int64_t> last_backup_of(const Turn& turn) {
     service::Cluster& cluster = turn.service.cluster();
     const KeyspaceId selected = TRY(keyspace_of(turn));

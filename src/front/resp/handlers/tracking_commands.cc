@@ -152,7 +152,7 @@ void client_caching(Turn& turn) {
     }
 }
 
-// Only the order of pushes and replies on one connection proves anything.
+// The age is meaningful only if invalidations arrive on this same connection, ahead of this reply.
 void client_fresh(Turn& turn) {
     const Connection& client = turn.client;
     if (!client.tracked || client.tracked->redirect != 0 ||

@@ -15,7 +15,7 @@ using model::Reply;
 
 namespace {
 
-// An error would save little memory beside such a reply, which may confirm a change.
+// A reply this short is never dropped: that would save little memory, and it may confirm a change.
 constexpr std::size_t kShortReplyBytes = 256;
 
 std::size_t bytes_of(wire::RespArguments words) {
@@ -122,7 +122,8 @@ Task<void> say_replies(Turn& turn, const Transaction& transaction, const Reply& 
     }
 }
 
-// No transaction reaches the keys of children, or the other partitions of an active keyspace.
+// Whether one transaction can see all keys of the keyspace. It cannot reach child keyspaces, or
+// span the partitions of an active keyspace.
 bool reaches_all_keys(service::Cluster& cluster, KeyspaceId keyspace) {
     const Result<service::Journal> facts = cluster.topology().journal_of(keyspace);
     return cluster.topology().children(keyspace).empty() &&
@@ -147,7 +148,8 @@ Result<void> plan_on_all_keys(const Turn& turn, Queued& queued) {
 Task<void> say_guarded_replies(Turn& turn, const Transaction& transaction, const Reply& reply) {
     counters_of(turn.service, turn.client).count_guard(reply.answers.at(0));
     auto answers = commands::answers_within(reply.answers.at(0));
-    if (answers && answers->size() != transaction.ops) {  // Two bodies have the same digest.
+    // Two different requests have the same digest.
+    if (answers && answers->size() != transaction.ops) {
         answers = refuse("MISMATCH nothing happened, the key was used for another request");
     }
     if (!answers) {
@@ -279,7 +281,8 @@ Task<void> exec(Turn& turn) {
         say_failure(turn, reply.error(), writes);
         co_return;
     }
-    // That a watched key has changed tells of a write too, and the client's next read must show it.
+    // Even an aborted EXEC reveals a write, to the watched key. The client's next read must show
+    // it.
     turn.client.seen = std::max(turn.client.seen, reply->at);
     if (reply->watched_changed) {
         turn.out.null_array();
@@ -310,7 +313,8 @@ Task<Result<void>> watch(Turn& turn) {
     for (const ByteView key : keys) {
         looks.push_back({Bytes(key), model::Look{}});
     }
-    // A missing key needs the stamp of its own partition. Another's may be ahead of its next write.
+    // Each key is read on its own, because a missing key is watched as "absent since" a stamp of
+    // its own partition. The stamp of another partition could be later than the key's next write.
     const auto seen = co_await turn.service.cluster().keys().run_each(context, looks);
     CHECK(seen.size() == keys.size());
     for (const Result<model::Done>& each : seen) {
@@ -338,7 +342,7 @@ Task<Result<void>> watch(Turn& turn) {
 
 namespace {
 
-// Those that would read or write past the snapshot, or change its keyspace, are not allowed.
+// Refuses the commands that would read or write outside the snapshot, or change its keyspace.
 Result<void> check_in_snapshot(const Command& command, const OpenSnapshot& open) {
     if (open.failure) {
         return refuse("ABORTED the transaction has failed; send ROLLBACK. " + *open.failure);
@@ -366,7 +370,8 @@ Task<Result<void>> run_in_snapshot(Turn& turn, OpenSnapshot& open) {
     if (!plan.ops.empty()) {
         reply = CO_TRY(co_await open.snapshot->run(std::move(plan.ops), budget));
     }
-    // It may have waited through a failover, and a new home may lack what the snapshot has shown.
+    // The command may have waited through a failover, and the new home may lack what the snapshot
+    // has already shown.
     if (!tells_loss(turn)) {
         turn.client.seen = std::max(turn.client.seen, reply.at);
         count_guard(turn.service, turn.client, plan.say, reply.answers);
@@ -416,8 +421,8 @@ Task<void> answer_in_snapshot(Turn& turn) {
 
 namespace answer {
 
-// A BEGIN that fails leaves a failed transaction. Else the commands that were sent along with it
-// would take effect one by one.
+// A BEGIN that fails still opens a transaction, in the failed state. Otherwise the commands that
+// the client has pipelined behind it would take effect one by one.
 Task<void> begin(Turn& turn) {
     OpenSnapshot& open = turn.client.open.emplace();
     if (Result<void> begun = co_await begin_snapshot(turn, open); begun) {

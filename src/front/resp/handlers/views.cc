@@ -16,8 +16,8 @@ namespace {
 constexpr std::int64_t kIndexCountUsual = 100;
 constexpr std::int64_t kIndexCountMax = 1000;
 
-// Rights were checked in the selected keyspace, so they must not open another one's view. It goes
-// by the id: a new keyspace may have the name of a source that was dropped.
+// The client's rights were checked for the selected keyspace, so it may use only that keyspace's
+// views. Ids are compared, because a new keyspace may have the name of a source that was dropped.
 Result<void> check_selected(const Turn& turn, ByteView name, const View& view) {
     const auto selected = turn.service.cluster().topology().journal_of(TRY(keyspace_of(turn)));
     if (!selected && selected.error().code == Errc::kRetry) {
@@ -30,7 +30,7 @@ Result<void> check_selected(const Turn& turn, ByteView name, const View& view) {
     return {};
 }
 
-// Returns the least entry that a lower bound admits, or that an upper one does not.
+// Returns the first index entry that a lower bound includes, or that an upper bound excludes.
 Bytes edge_of(ByteView bound, bool is_upper, const View& view) {
     if (bound == "-" || bound == "+") {
         return bound == "-" ? EntryRange().from : EntryRange().until;
@@ -45,7 +45,7 @@ Bytes edge_of(ByteView bound, bool is_upper, const View& view) {
     return edge;
 }
 
-// It has one entry more than the client wants, to tell whether another page follows.
+// The range asks for one entry more than the client wants, to learn whether another page follows.
 Result<EntryRange> range_asked(const Turn& turn, const View& view) {
     const ByteView name = turn.words[1];
     TRY(check_selected(turn, name, view));
@@ -112,7 +112,7 @@ Task<Result<void>> index(Turn& turn) {
     co_return Result<void>();
 }
 
-// The session takes in what it has read of the view, so later reads find a replica that has it.
+// The view's stamp joins the session, so that later reads go to a replica that is at least as new.
 Task<Result<void>> view_wait(Turn& turn) {
     const model::Context context = CO_TRY(context_of(turn));
     const auto range_in = [&turn](const View& view) -> Result<EntryRange> {
