@@ -2,7 +2,8 @@
 // nothing says how long its client wants to wait, and its node asks again when a key changes.
 // In a transaction or a script they answer at once, as after their timeout.
 //
-// A key of another type is an error only at first. Once the client waits, it counts as missing.
+// What a blocking command asks for when it finds nothing. A key of another type is an error only in
+// the first attempt; once the client waits, such a key counts as missing, as in Redis.
 #pragma once
 
 #include "base/prelude.h"

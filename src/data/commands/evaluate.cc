@@ -29,7 +29,8 @@ model::MaybeBytes KeyView::text() const {
                                              .value);
     }
     if (type == crdt::Type::kHyperLogLog) {
-        return crdt::sketch_of(state, now).value().to_redis_string();  // Merging has checked it.
+        // The sketch was validated when it was merged.
+        return crdt::sketch_of(state, now).value().to_redis_string();
     }
     return exists() ? crdt::counted_text(state, Tag::kRegister, {}, header) : std::nullopt;
 }
@@ -50,7 +51,7 @@ model::Dot newest_of_string(const crdt::KeyState& state, const crdt::Header& hea
     return newest;
 }
 
-// The elements of a collection may not be here, but the summary says how far they were counted.
+// Returns a collection's newest dot from its summary, since its elements may not be loaded.
 model::Dot newest_counted(const crdt::Summary& summary) {
     model::Dot newest;
     for (const auto& [origin, stamp] : summary.written.entries()) {
@@ -119,7 +120,7 @@ Result<Evaluated> evaluate(const model::Action& action, const crdt::KeyState& st
     if (done.effects.empty()) {
         done.reply.version = key_view.version();
     } else if (!step.removes) {
-        done.reply.version = writer.dot;  // It is above all that is there.
+        done.reply.version = writer.dot;  // The writer's dot is above every dot of the key.
     }
     return done;
 }

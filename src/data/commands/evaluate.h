@@ -21,8 +21,9 @@ struct KeyView {
     Hlc now;
     const crdt::Header& header;
     crdt::Type type = crdt::Type::kNone;  // kNone if there is no such key.
-    bool has_siblings = false;      // Its type is then kString, and its text the newest of them,
-    const Bytes* merged = nullptr;  // or this.
+    bool has_siblings = false;  // Siblings appear as a string whose text is the newest of them.
+    // If set, the merge function's result, which replaces that text.
+    const Bytes* merged = nullptr;
 
     [[nodiscard]] bool exists() const { return type != crdt::Type::kNone; }
     // Whether it may be read as a string: it is one, or a HyperLogLog, or it is missing.
@@ -58,9 +59,10 @@ Result<Evaluated> evaluate(const model::Action& action, const crdt::KeyState& st
 // Evaluates an action that only reads.
 model::OpReply answer(const model::Action& action, const crdt::KeyState& state, Hlc now);
 
-// Returns the greatest dot of what clients see of the key; 0@0.0 if they see no key. A writer that
-// has seen the whole state gives every change a greater one. (Concurrent changes may share one
-// version: it only tells apart what one region wrote, or several in turn.)
+// Returns the key's version: the greatest dot of what clients can see, or 0@0.0 if they see no key.
+// A writer that has seen the whole state gives each change a greater dot, so the version
+// distinguishes the writes of one region, or of several that take turns. Concurrent changes may
+// leave it the same.
 model::Version version_of(const crdt::KeyState& state, Hlc now);
 
 }  // namespace distkv::commands

@@ -1,6 +1,10 @@
 // The gate. Every command passes admit() before it is queued, planned or run, whether it comes
-// alone, in a pipeline, in MULTI, behind WITH, ASOF or EXPLAIN, or from a script. For a client,
-// resp/rights.h and scripts.cc then ask the user's Permit (permit.h).
+// alone, in a pipeline, in MULTI, behind WITH, ASOF or EXPLAIN, or from a script.
+//
+// admit() checks that the command exists, that it has the right number of words, and that this kind
+// of caller may use it. It checks NO RIGHTS, since this module knows no connections. Each caller
+// must then ask the user's Permit (permit.h): resp::admit() in resp/rights.h does that for clients,
+// and ScriptCommands::run_row() in scripts.cc for the commands of a script.
 #pragma once
 
 #include "commands/table.h"

@@ -37,7 +37,8 @@ EffectsByKey effects_by_key(const storage::ChangeSet& set) {
     return all;
 }
 
-// What the cells alone say of each element. The leader and the reader must agree on it.
+// Returns each element's value as far as the cells alone determine it. The leader labels only what
+// differs from this, so it and the journal's reader must both use this function.
 CellValues cell_values(const std::vector<const crdt::Effect*>& effects, Type type) {
     CellValues values;
     for (const crdt::Effect* const effect : effects) {
@@ -101,8 +102,9 @@ public:
     }
 
 private:
-    // The label has the siblings, and not what a merge function makes of them. That may change
-    // without a write, and may take so long that a run for each merge would stop the node.
+    // The label lists the siblings themselves, not the result of a merge function. That function
+    // can be replaced without a write, and may be so slow that running it for each merge would
+    // stall the node.
     void note_siblings(const crdt::SiblingValues& all) {
         label_.type = Type::kSiblings;
         of_cells_ = cell_values(effects_, label_.type);
@@ -111,14 +113,16 @@ private:
             bytes += sibling.value.size();
             label_.parts.emplace_back(Bytes(), sibling.value);
         }
-        if (bytes > kPieceStringBytesMax) {  // The write must not fail for that.
+        if (bytes > kPieceStringBytesMax) {  // The feed omits them; the write itself must not fail.
             label_.event = kOmittedEvent;
             label_.parts.clear();
         }
         note({}, label_.parts.empty() ? MaybeBytes(too_large_siblings()) : std::nullopt);
     }
 
-    // A reader of release 1.0 takes no value from a cell of siblings.
+    // Adds the value to the label if the cells do not imply it. Outside active keyspaces a
+    // sibling's value is always added, because a reader of release 1.0 cannot decode a cell of
+    // siblings.
     void note(ByteView element, MaybeBytes value) {
         if (const auto found = of_cells_.find(element); found == of_cells_.end() ||
                                                         found->second != value ||
@@ -127,7 +131,8 @@ private:
         }
     }
 
-    // A merge also stores cells that lose. The reader must not take those for the element's value.
+    // A merge also stores cells that lose to existing ones. The label gives the winning value, so
+    // that the reader does not take such a cell for the element's value.
     void note_elements(const model::Change* piece) {
         std::uint64_t shown = 0;
         for (const auto& [field, part] : key_.parts) {
@@ -221,7 +226,8 @@ Result<Bytes> Workspace::label_piece(OpenKey& key, ByteView from, std::uint64_t 
     return std::move(piece.next);
 }
 
-// A sweep changes rows, but has no event and is no client's write.
+// Labels the keys that clients or merges have changed. A sweep changes rows too, but it changes no
+// value and has no event, so it gets no label.
 Result<std::vector<Label>> Workspace::labels() {
     const Result<storage::ChangeSet> set = storage::decode_change_set(written_.changes, {});
     if (!set) {
@@ -229,7 +235,8 @@ Result<std::vector<Label>> Workspace::labels() {
     }
     EffectsByKey effects = effects_by_key(*set);
     std::vector<Label> all;
-    const Hlc now = std::exchange(now_, {});  // A label has the deadline, passed or not.
+    // Expiry is ignored here: a label shows the deadline even if it has passed.
+    const Hlc now = std::exchange(now_, {});
     for (auto& [name, key] : keys_) {
         Bytes& event = labelling_.value().events[name];
         const bool is_labelled = dot_.origin == model::kLocalOrigin

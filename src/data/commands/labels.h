@@ -1,6 +1,6 @@
-// A change set has cells, and a feed shows values. In a keyspace with a journal the leader adds a
-// *label* for each key that changes. It says what the cells alone do not, so that no
-// value stands twice in an entry.
+// A log entry contains cells, but a change feed must show values and events. So in a keyspace with
+// a journal, the leader adds a *label* for each key that changes. A label has only what cannot be
+// derived from the entry's cells, so that no value is stored twice.
 #pragma once
 
 #include "model/journal.h"
@@ -8,8 +8,8 @@
 
 namespace distkv::commands {
 
-// The event of a change that has come from another region. It cannot have that of the command,
-// because a DEL may leave survivors here, and a SET may lose.
+// The event of a change that came from another region. The name of the original command would
+// mislead: a merged DEL may leave elements here, and a merged SET may lose to a local write.
 inline constexpr ByteView kMergeEvent = "merge";
 // The key could not be read. The value of the change says why.
 inline constexpr ByteView kOmittedEvent = "omitted";
@@ -17,8 +17,9 @@ inline constexpr ByteView kOmittedEvent = "omitted";
 // What a reader of the journal needs to know of a key, once cells of another region are merged.
 enum class Revealed : std::uint8_t {
     kOnlyCells,
-    // Elements may show or vanish that none of these cells names. The type has changed, a deletion
-    // has left survivors, or a longer deadline has brought back a key that a snapshot has skipped.
+    // The feed must show the whole key, because elements that the cells do not name may have
+    // appeared or vanished. That happens if the type has changed, if a deletion has left survivors,
+    // or if a later deadline has brought back a key that a snapshot has skipped as expired.
     kWholeKey,
     kAfterSweep,  // The same, but only a sweep will find out which elements those are.
 };
@@ -26,7 +27,7 @@ enum class Revealed : std::uint8_t {
 struct Label {
     Bytes key;
     Bytes event;                          // As in model::Change.
-    crdt::Type type = crdt::Type::kNone;  // Afterwards.
+    crdt::Type type = crdt::Type::kNone;  // The key's type after the change.
     bool is_whole = false;
     std::optional<std::uint64_t> expires_ms = {};
     // By element: the values that differ from their cell's, such as sums. nullopt: it is removed.

@@ -28,7 +28,7 @@ constexpr KeyUses kKeyUses[] = {
      "bitfield blmpop blpop brpop bzmpop bzpopmax bzpopmin decr decrby eval evalsha fcall getdel "
      "getex getset hgetdel hgetex hincrby hincrbyfloat incr incrby incrbyfloat lmpop lpop rpop "
      "setbit spop xautoclaim xclaim xreadgroup zincrby zmpop zpopmax zpopmin"},
-    // A comparison tells of the value.
+    // A conditional delete reveals the value, so it also needs the right to read.
     {KeyUse::kReadWrite, KeyUse::kReadWrite, "delex delifeq"},
     {KeyUse::kReadWrite, KeyUse::kReadWrite, "reservation|stock reserve sequence"},
     {KeyUse::kReadWrite, KeyUse::kWrite, "blmove brpoplpush lmove rename renamenx rpoplpush smove"},
@@ -39,7 +39,7 @@ constexpr KeyUses kKeyUses[] = {
      "zunionstore"},
 };
 
-// Anybody may log in and leave. WITH only sets a level, and the command behind it is judged.
+// Every user may log in and disconnect. WITH only sets a level; the command behind it is checked.
 constexpr ByteView kAlwaysAllowed = "auth hello quit reset with";
 
 // These reach beyond one keyspace.
@@ -51,7 +51,8 @@ bool has_keys(const CommandFacts& command) {
     return command.keys.first != 0 || command.keys.find != nullptr;
 }
 
-// Other commands work in a keyspace that is closed to the user too, so a client can get to SELECT.
+// Whether the command needs rights in the selected keyspace. The others are allowed even in a
+// keyspace that is closed to the user, so that a client can finish its handshake and send SELECT.
 bool works_in_keyspace(const CommandFacts& command) {
     return has_keys(command) || (command.flags & (flag::kReadonly | flag::kWrite)) != 0 ||
            (command.group == "pubsub" && !command.name.ends_with("unsubscribe")) ||
@@ -222,7 +223,8 @@ Permit::Ruling Permit::rule_on(const CommandFacts& command) const {
     if (ruling.grants != 0 && keys.first == 1 && keys.last == 1 && keys.find == nullptr &&
         (command.flags & flag::kAnyKeys) == 0 && command.group != "pubsub") {
         ruling.plain_grant = static_cast<std::uint8_t>(std::countr_zero(ruling.grants));
-        ruling.plain_words_max = command.name == "set" ? 3 : UINT8_MAX;  // SET may have GET.
+        // A longer SET may have the option GET, which needs the right to read.
+        ruling.plain_words_max = command.name == "set" ? 3 : UINT8_MAX;
     }
     return ruling;
 }

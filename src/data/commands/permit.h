@@ -37,7 +37,8 @@ access::Categories categories_of(const CommandFacts& command);
 bool may_show(const access::Rights& rights, const CommandFacts& command, ByteView keyspace,
               ByteView key);
 
-// Remembers what the rules say of each row, so it must always be asked about the same table.
+// The rights of one user in one keyspace. It caches its verdicts by the index of a command's row,
+// so all calls on one Permit must pass the same table.
 class Permit {
 public:
     Permit() = default;  // Allows everything.
@@ -54,7 +55,8 @@ public:
         return allows_at_once(index, words) ? std::nullopt : judge(index, facts_of(row), words);
     }
 
-    // The fast path of check(), for the row with that index. False only means that it is not sure.
+    // The fast path of check(), for the row with that index. False means only that the full check
+    // is needed.
     [[nodiscard]] bool allows_at_once(std::size_t index, wire::RespArguments words) const {
         if (is_unlimited_) {
             return true;
@@ -71,11 +73,11 @@ public:
     static Permit of_script(ByteView rights);
 
 private:
-    // What the rules say of a row.
+    // The cached result of applying the user's rules to one row.
     struct Ruling {
         bool is_known = false;
-        // Set if the command needs only the key in its second word, and has no more than
-        // `plain_words_max` words. It is the first grant that allows the command.
+        // For the fast path: if the command has at most `plain_words_max` words, it needs only the
+        // key in its second word. `plain_grant` is the first grant that allows the command.
         std::uint8_t plain_grant = 0;
         std::uint8_t plain_words_max = 0;
         access::KeyUse first_use = access::KeyUse::kLook;

@@ -55,7 +55,7 @@ bool said_error(const Answers& answers, RespWriter& out) {
     return false;
 }
 
-// A cluster promises answers of the kind that the action has.
+// Returns the answer as a T. Each kind of action always has the same kind of answer.
 template <class T>
 const T& as(const OpReply& reply) {
     const T* answer = std::get_if<T>(&reply.answer);

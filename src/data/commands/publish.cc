@@ -22,8 +22,9 @@ std::int64_t receivers_of(const Invocation& call, bool is_sharded) {
     return static_cast<std::int64_t>(count);
 }
 
-// Subscribers are known only to their nodes. A node adds the number of its own as a last word.
-// It cannot know the channel of a script, so it sends the audiences along.
+// Only a client's node knows its subscribers, but PUBLISH must reply with their number. So the node
+// appends that number as a fourth word. For a script it cannot know the channel in advance, and
+// sends all its subscriptions along as *audiences*.
 template <Event::Kind Kind>
 Result<void> publish(Invocation& call) {
     if (call.words[1].size() > base::limits::kKeyBytesMax ||

@@ -9,7 +9,7 @@ namespace {
 
 Result<bool> is_as_watched(Workspace& keys, const model::Watched& watched, bool is_replay) {
     OpenKey& key = *TRY(keys.open(watched.key));
-    if (key.changed) {  // By an earlier request of the same batch.
+    if (key.changed) {  // An earlier request of the same batch has changed it.
         return MUTANT(txn_batch_ignores_watch);
     }
     const model::Version version = version_of(key.core, keys.now());
@@ -24,13 +24,15 @@ Result<bool> is_as_watched(Workspace& keys, const model::Watched& watched, bool 
     if (watched.version == model::Version() || MUTANT(partition_forgets_gone_keys)) {
         return true;
     }
-    // The key may have come and gone. If it has expired, it may still have all its cells.
+    // The key is missing now as it was then, but it may have been created and removed in between.
+    // The source remembers removals, and a key that has merely expired still has its cells.
     constexpr Hlc kBeforeItsTime{};
     const Hlc remains = version_of(key.core, kBeforeItsTime).hlc;
     return std::max(remains, keys.source().last_gone(watched.key)) <= watched.version.hlc;
 }
 
-// Says when the request of a pipeline has done enough. Its client sends the rest as a new request.
+// Decides when to end the request of a pipeline early, which bounds the size of its reply. The
+// client's node sends the remaining operations as a new request.
 class EarlyEnd {
 public:
     explicit EarlyEnd(bool writes) : writes_(writes) {}
@@ -48,10 +50,11 @@ public:
 
 private:
     static constexpr std::size_t kReplyBytesMax = std::size_t{1} << 20;
-    // A partition stores only a short reply for the retry of a write (partition/machine/
-    // long_replies.h). This leaves room in it for one more short answer.
+    // A partition remembers a write's reply for retries only if it is short
+    // (partition/machine/long_replies.h). This bound leaves room for one more short answer.
     static constexpr std::size_t kKeptBytesMax = 4096 - 256;
-    // Long answers never fit there. Pops of large elements should still share their syncs.
+    // A request has at least this many answers before that bound applies. Long answers would not
+    // fit anyway, and pops of large elements should still share a disk sync.
     static constexpr std::size_t kAnswersMin = 16;
 
     bool writes_;
@@ -93,13 +96,15 @@ Result<void> run_all(Workspace& keys, std::span<const model::Op> ops, std::uint6
 Result<void> run_request(Workspace& keys, const model::Request& request, std::uint64_t seed,
                          model::Reply& reply) {
     if (!request.replay) {
-        // Requests are numbered in a row. Their operations must not get each other's seeds.
+        // Requests have consecutive seeds, and so have the operations of each. The multiplication
+        // keeps operations of different requests from getting the same seed.
         constexpr std::uint64_t kOddAndLarge = 0xd1342543de82ef95;
         const bool may_end_early = request.is_pipeline && request.watched.empty();
         return run_all(keys, request.ops, seed * kOddAndLarge, reply,
                        may_end_early ? std::optional(EarlyEnd(request.writes())) : std::nullopt);
     }
-    // All its keys are watched, so no key or field has expired since that time.
+    // COMMIT replays the commands at the time of their snapshot, so that they give the same
+    // replies. That is safe because all their keys are watched: none has changed or expired since.
     const Hlc now = keys.now();
     keys.set_now(request.replay->as_of);
     Result<void> ran = run_all(keys, request.ops, request.replay->seed, reply, std::nullopt);
@@ -113,8 +118,9 @@ Result<void> evaluate(Workspace& keys, const model::Request& request, std::uint6
                       model::Reply& reply) {
     for (const model::Watched& watched : request.watched) {
         if (!TRY(is_as_watched(keys, watched, request.replay.has_value()))) {
-            // A repeat must get its first answer, though it has changed the watched key itself. But
-            // the client of a COMMIT has its replies already, and they rest on the watched keys.
+            // A repeat under an idempotency key must get its stored answer, although its first run
+            // has changed the watched key. That does not apply to COMMIT, whose client already has
+            // replies that depend on the watched keys.
             if (!request.replay && TRY(has_used_key(keys, request.ops))) {
                 break;
             }

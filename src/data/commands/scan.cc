@@ -13,7 +13,8 @@ namespace distkv::commands {
 namespace {
 
 constexpr std::uint64_t kCountByDefault = 10;  // As Redis.
-// The product of both lengths bounds the steps of a match. So many steps count as one element.
+// Matching a pattern takes at most the product of both lengths in steps. This many steps are
+// charged as one element.
 constexpr std::uint64_t kMatchStepsOfElement = 4096;
 
 struct Page {
@@ -132,7 +133,7 @@ Result<void> scan_collection(Invocation& call, crdt::Type type) {
     const bool is_sorted = type == crdt::Type::kSortedSet;
     ScanOptions options;
     Page page;
-    if (!collection.empty()) {  // Redis reads no options for a missing key.
+    if (!collection.empty()) {  // Redis ignores the options if the key is missing.
         options = TRY(scan_options_in(call.words.subspan(3), type));
         if (!collection.is_small() && cursor >> (is_sorted ? model::kCursorBits : 32) != 0) {
             return refuse("ERR invalid cursor");

@@ -16,8 +16,9 @@ namespace {
 
 constexpr KeyWords kScriptKeys{.find = keys_counted_by_second};
 
-// A run that has missed a part will be thrown away. It still continues for this many commands, to
-// find what else is missing. Otherwise a loop over 1,000 keys on the disk would run 1,000 times.
+// A run that has needed a part which is not in memory will be thrown away. It still continues for
+// this many commands, to find what else is missing. Otherwise a loop over 1,000 keys on disk would
+// be restarted 1,000 times.
 constexpr int kLostCommandsMax = 5000;
 
 // These are the texts of Redis 7.2, but for the user's name, which a partition is not told.
@@ -43,7 +44,8 @@ public:
         if (sound || sound.error().code != Errc::kRetry || ++lost_ > kLostCommandsMax) {
             return sound;
         }
-        // Scripts are ready for the reply about a key that does not exist.
+        // The doomed run needs some reply to go on. It gets the one for a missing key, which every
+        // script must be prepared for.
         const crdt::KeyState nothing;
         WholeKeys none([&nothing](ByteView) { return &nothing; });
         Workspace empty(none);
@@ -58,7 +60,8 @@ public:
                is_only_for_nodes(lower_case(words[0].substr(0, kNameBytesMax)));
     }
 
-    // Its keys can be found only if it has a row here, and the right number of words.
+    // For redis.acl_check_cmd(). A restricted user is refused if the command's keys cannot be
+    // found, because it has no row here or the wrong number of words.
     [[nodiscard]] bool allows(RespArguments words) override {
         const Command* const row = row_for(words);
         return permit_.is_unlimited() ||
@@ -133,8 +136,9 @@ Result<void> script_ping(Invocation& call) {
     return {};
 }
 
-// A script cannot leave its keyspace. Only the node knows what the client calls that (see
-// resp/handlers/scripts.cc), and it says so in a last audience that has no clients.
+// A script may SELECT only the database that it runs in. The partition does not know the client's
+// name for it, so the client's node sends that as a last audience without clients (see
+// resp/handlers/scripts.cc).
 Result<void> script_select(Invocation& call) {
     if (call.audiences.empty() || call.audiences.back().clients != 0 ||
         call.audiences.back().name != Bytes(kSelectedDatabase).append(call.words[1])) {

@@ -6,7 +6,8 @@
 
 namespace distkv::commands {
 
-// A source that lacks a root fails, so all roots are asked for before any is used.
+// Reading a root that is not in memory spoils the workspace. The loop still asks for all roots, so
+// that they are loaded together.
 Result<void> count_by_index(Source& source, const model::KeyName& name, crdt::KeyState& core) {
     using enum crdt::Type;
     Workspace keys(source);

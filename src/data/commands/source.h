@@ -35,7 +35,8 @@ struct Allowance {
     }
 };
 
-// Errors: kRetry: it is not at hand, and the request is evaluated again when it is.
+// A source returns kRetry for data that is not in memory. The owner of the workspace then loads it,
+// and evaluates the request again.
 class Source {
 public:
     Source() = default;
@@ -49,9 +50,10 @@ public:
     virtual Result<void> core(model::KeyName& name, crdt::KeyState& into) = 0;
     virtual Result<void> element(const model::KeyName& name, crdt::Tag tag, ByteView element,
                                  crdt::KeyState& into) = 0;
-    // Whether it has had all that it was asked for. If not, no answer and no error counts.
+    // Whether the source could supply all that it was asked for. If not, the request's answers and
+    // errors are meaningless, and it must be evaluated again.
     [[nodiscard]] virtual bool is_complete() const { return true; }
-    // For a key that is missing: returns a stamp that its last write was not above.
+    // For a missing key: returns an upper bound on the stamp of its last write. WATCH needs it.
     [[nodiscard]] virtual Hlc last_gone(ByteView /*key*/) const { return {}; }
     // Fast path: returns the element's value if that is in memory, and is its only cell.
     virtual std::optional<Bytes> lone_value(const model::KeyName& /*name*/, crdt::Tag /*tag*/,
@@ -70,16 +72,16 @@ public:
     }
     // Returns how often the key was used lately, if this source counts that.
     virtual std::optional<std::uint64_t> uses_of(ByteView /*key*/) { return std::nullopt; }
-    // Hears of work, in units of about a microsecond. An error spoils the workspace.
+    // Charges work, in units of about a microsecond. An error spoils the workspace.
     virtual Result<void> spend(std::uint64_t /*work*/) { return {}; }
-    // Whether so much is spent that a pipeline should end, before its request counts as large.
+    // Whether a pipeline should end its request now, before the request would count as large.
     [[nodiscard]] virtual bool has_worked_long() const { return false; }
 
-    // Tells of a command that has ended in a spoiled workspace. Its script, if any, comes after it.
+    // Reports a command that left the workspace spoiled. A script is reported after its commands.
     virtual void note_spoiled(wire::RespArguments /*words*/) {}
-    // Tells of an operation after which the source was not complete.
+    // Reports an operation that ran while the source was incomplete.
     virtual void note_trial(const model::Op& /*op*/) {}
-    // The longer the interpreter lives, the fewer scripts are compiled again.
+    // The interpreter caches compiled scripts, so a source should keep it for many requests.
     virtual lua::Interpreter& interpreter() = 0;
 };
 

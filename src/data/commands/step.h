@@ -1,5 +1,5 @@
-// What the commands of a family hand to evaluate(), and the errors that they share, in the words of
-// Redis: clients get them as they are.
+// What the actions return to evaluate(), and the errors that they share. Clients get these texts
+// unchanged, so they are those of Redis.
 #pragma once
 
 #include "commands/evaluate.h"
@@ -15,7 +15,7 @@ struct Step {
     Answer answer;
     crdt::Effects effects{};
     bool did_nothing = false;
-    bool removes = false;  // With its effects the key is gone.
+    bool removes = false;  // The effects delete the key.
 };
 
 inline constexpr std::string_view kWrongType =
@@ -34,7 +34,8 @@ Answer read(const model::GetRange& action, const KeyView& key_view);
 Answer read(const model::Look& action, const KeyView& key_view);
 Answer read(const model::GetTimeLeft& action, const KeyView& key_view);
 
-// Writing. The sight was taken at the writer's time. A returned error is never a client's mistake.
+// Writing. `key_view` shows the key at the writer's time. A client's mistake goes into the step's
+// answer; a returned error means that the key cannot be evaluated.
 using StepResult = Result<Step>;
 StepResult write(const model::Set& action, const KeyView& key_view, const crdt::Writer& writer);
 StepResult write(const model::Append& action, const KeyView& key_view, const crdt::Writer& writer);

@@ -19,7 +19,7 @@ struct Invocation {
     wire::RespWriter& out;
     // A blocking command that finds nothing sets this, and replies as if it had timed out.
     std::optional<Wait> wait = {};
-    bool has_waited = false;  // These three are those of the model::Call.
+    bool has_waited = false;  // This member and the next two are copied from the model::Call.
     std::span<const model::Audience> audiences = {};
     ByteView rights = {};
 };
@@ -51,7 +51,7 @@ inline constexpr unsigned kInternal = 4096;    // Only nodes send it. Clients do
 struct KeyWords {
     int first = 0;
     int last = 0;
-    int step = 0;  // It also holds among the words that `find` returns.
+    int step = 0;  // The distance between keys, also among the words that `find` returns.
     // Returns further keys, whose positions depend on the words; none if the words are wrong.
     wire::RespArguments (*find)(wire::RespArguments words) = nullptr;
 

@@ -16,7 +16,8 @@ using crdt::Tag;
 namespace {
 
 constexpr std::size_t kBesideCellBytes = 64;
-// That estimate is far too high for many cells of one key. The entry itself is checked later.
+// The estimate of written bytes is far too high for many cells of one key, so a large request gets
+// a generous bound here. The true size of its entry is checked later.
 constexpr std::size_t kLargeWrittenBytesMax = 4 * base::limits::kFrameBytesMax;
 // A key with more changed parts takes several changes, which are trimmed one by one.
 constexpr std::size_t kCellsOfChangeMax = 512;
@@ -33,7 +34,8 @@ PartOrder<ByteView> order_of(Tag tag, ByteView element) {
     return {head, tag, element};
 }
 
-// A command asks for an element several times, and for those of a range in their order.
+// Tries the last part and its successor before it searches. Commands tend to ask for one element
+// several times, or for a range in order.
 OpenParts::iterator lower_bound_in_parts(const PartOrder<ByteView>& sought, OpenKey& key) {
     if (key.last_part) {
         OpenParts::iterator near = *key.last_part;
@@ -71,7 +73,7 @@ Workspace::Workspace(Source& source, Spare* spare)
       spare_(spare),
       buffers_(spare != nullptr && *spare ? std::move(*spare) : std::make_unique<Buffers>()) {}
 
-// A request that failed may have left half a change behind.
+// The buffers are cleared, because a failed request may have left half a change in them.
 Workspace::~Workspace() {
     if (spare_ != nullptr) {
         change_.clear();
@@ -132,7 +134,8 @@ Result<void> Workspace::count_read(std::size_t bytes) {
     return {};
 }
 
-// A few bytes may ask for a large value in each of thousands of keys.
+// Bounds what a request writes, since a few bytes of commands can create a large value in each of
+// thousands of keys.
 Result<void> Workspace::count_written(std::size_t bytes) {
     if (first_ == Hlc{}) {
         return spoil({Errc::kInvalid, "a read-only request tried to write"});
@@ -223,7 +226,8 @@ Result<Part*> Workspace::part(OpenKey& key, Tag tag, ByteView element, bool is_n
     return &part;
 }
 
-// The elements of a deleted or expired collection are in no index that a command would walk.
+// A key with debris is refused too: the elements of a deleted or expired collection are in no index
+// that could be walked here.
 Result<bool> Workspace::load_whole(ByteView name, std::uint64_t elements_max,
                                    std::uint64_t bytes_max) {
     const OpenKey& key = *TRY(open(name));
@@ -254,7 +258,8 @@ Result<bool> Workspace::has_lost_fields_since(OpenKey& key, Hlc then) {
 
 // ---- Writing
 
-// Only the last version of a cell leaves the workspace, so only that one counts.
+// A cell that is written twice leaves the workspace only once, so the bytes of its earlier version
+// are taken off the count.
 Result<void> Workspace::write(OpenKey& key, Part& part, crdt::Effect&& effect) {
     TRY(spend(kWorkOfWrite));
     const auto bytes_of = [&](const crdt::Cell& cell) {
@@ -276,14 +281,16 @@ Result<void> Workspace::write(OpenKey& key, Part& part, crdt::Effect&& effect) {
     return {};
 }
 
-// All replicas apply the same entries in one order, so with one writer all that was seen is
-// settled. What is superseded stays in the store for those who read the past, until it is trimmed.
+// Outside active keyspaces there is a single writer, and all replicas apply its entries in one
+// order. So every write that it has seen is settled, and dead cells can be dropped at once. They
+// stay in the store for reads of the past until they are trimmed.
 Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
     if (effects.empty()) {
         return {};
     }
     TRY(spend(kWorkOfWrite));
-    // Whatever deletes, replaces or expires a key comes by here. Only a copy may do so to events.
+    // Every deletion, replacement or expiry of a key passes here, so this is where event streams
+    // are protected from them. Only internal commands, such as those of a restore, are exempt.
     if (key.core.summary.of(crdt::Type::kStream) > 0 && !sees_hidden_ &&
         TRY(is_event_stream(*this, key.name.key))) {
         return spoil(keeps_its_events());
@@ -328,9 +335,11 @@ bool Workspace::merge_core(OpenKey& key, crdt::Effects&& effects) {
     return supersedes;
 }
 
-// A dead row stays until it is trimmed, and later writes no longer hide it. That does no harm if it
-// is a removal. But the cells of a key that has been active hide each other, so each gets a last,
-// empty version. The past still shows the one before.
+// Empties the dead cells of a key that has been active.
+//
+// A dead row stays in the store until it is trimmed, and may by then have outlived the cell that
+// hid it. That is harmless for a removal, but the cells of different regions hide each other's
+// values. So each gets a last, empty version. Reads of the past still see the version before.
 void Workspace::overwrite_dead(std::span<const storage::RowName> dead) {
     for (const auto& [field, dot] : dead) {
         if (dot.hlc < first_) {
@@ -379,7 +388,8 @@ void Workspace::end_change(OpenKey& key) {
     change_.end(key.name, has_summary ? &key.stored : nullptr, changes_);
 }
 
-// A removal is stored, and superseded at once: it hides the value until both are trimmed.
+// Adds a changed part to the change. A removal is stored and marked superseded at once: it hides
+// the old value until both are trimmed.
 void Workspace::finish(OpenKey& key, ByteView element, Part& part) {
     for (const auto& [tag, dot] : part.replaced) {
         change_.supersede(tag, element, dot);
@@ -398,7 +408,8 @@ void Workspace::finish(OpenKey& key, ByteView element, Part& part) {
     if (std::ranges::any_of(dead, is_of_active_region)) {
         overwrite_dead(dead);
     }
-    // A change without cells may not be logged. The store then has the dead ones until a trim.
+    // A change without cells may be left out of the log. The store then keeps the dead cells until
+    // a trim.
     part.may_lack_strays |= !dead.empty() && change_.cells() == cells_before;
     for (const storage::RowName& row : dead) {
         part.cells.erase(row.field);
@@ -407,7 +418,7 @@ void Workspace::finish(OpenKey& key, ByteView element, Part& part) {
     }
 }
 
-// The key's last change is not ended yet.
+// Adds all changed parts of the key. The caller must end the last change.
 Result<void> Workspace::finish_parts(OpenKey& key) {
     TRY(Index::write_nodes(*this, key));
     for (auto& [field, part] : key.parts) {
@@ -423,8 +434,9 @@ Result<void> Workspace::finish_parts(OpenKey& key) {
     return {};
 }
 
-// If the key has expired by the true time, an element that is added to it vanishes when the lag
-// ends, and a new lifetime revives it in all regions.
+// Refuses to build on a key that may have expired in true time, while this node's clock lags
+// (set_lag()). An element added to it would vanish when the clock catches up, and a new lifetime
+// would revive the key in all regions.
 Result<void> Workspace::check_surely_lives(const OpenKey& key) {
     const auto is_in_doubt = [this](std::uint64_t first_ms, std::uint64_t last_ms) {
         return last_ms > now_ms() && first_ms <= now_ms() + lag_ms_;
@@ -452,7 +464,9 @@ Result<Written> Workspace::finish() {
         if (!key.changed || summary.written.empty()) {
             continue;
         }
-        // A merge or a sweep decides nothing: a third region may have added an element.
+        // An emptied key loses its deadline. In an active keyspace only a client's write may decide
+        // that, not a merge or a sweep, since a third region may have added an element
+        // concurrently.
         const bool decides = !key.is_active || (dot_.origin.is_active() && key.written >= first_);
         if (decides && key.header.any_setting_lives && !key.header.is_inherited && key.is_gone()) {
             TRY(merge(key, crdt::end_life(key.core, next_writer())));

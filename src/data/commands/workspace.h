@@ -22,8 +22,8 @@ namespace distkv::commands {
 
 struct Part;
 
-// Where the workspace has a node of an index. Parts never move, so a way down the tree that was
-// taken last is taken again without a lookup.
+// A cached pointer to a node of an index. Parts never move in memory, so repeating the last descent
+// through a tree needs no lookups.
 struct KnownNode {
     Part* part = nullptr;
     std::uint64_t number = 0;
@@ -33,8 +33,9 @@ struct KnownNode {
 // The cells of one element, or of one node of an index.
 struct Part {
     crdt::KeyState cells;
-    std::vector<std::pair<crdt::Tag, model::Dot>> replaced;  // Versions in the store.
-    // An index works on this, and finish() makes the cell of it if it has changed.
+    // The stored versions that it supersedes.
+    std::vector<std::pair<crdt::Tag, model::Dot>> replaced;
+    // The decoded node, which an index changes in place. finish() encodes it if it has changed.
     std::unique_ptr<NodeBytes> node;
     KnownNode last_child;
     bool is_node_changed = false;
@@ -69,11 +70,13 @@ struct OpenKey {
     std::optional<OpenParts::iterator> last_part;  // The one that was asked for last.
     KnownNode root;                                // Of the index that was used last.
     crdt::Summary stored;       // The summary after the changes that were noted so far.
-    bool had_elements = false;  // The source may have some.
+    bool had_elements = false;  // The source may have elements of this key.
     bool changed = false;
-    bool was_missing = false;  // At its last notification. Kept only for the class `n`.
+    // Before its last notification. Tracked only for the event class `n`.
+    bool was_missing = false;
     Hlc written;               // When a client last changed it.
-    std::uint64_t opened_expires_ms = UINT64_MAX;  // Of the value that the request builds on.
+    // The deadline of the value that the request builds on; see check_surely_lives().
+    std::uint64_t opened_expires_ms = UINT64_MAX;
     bool is_active = false;  // Other regions write it too, so its dead cells stay (active/merge.h).
     Revealed revealed = Revealed::kOnlyCells;
 
@@ -85,7 +88,7 @@ struct OpenKey {
 
 struct Written {
     Bytes changes;                         // An encoded storage::ChangeSet.
-    std::vector<crdt::Summary> summaries;  // What each change that has a summary replaces.
+    std::vector<crdt::Summary> summaries;  // For each change with a summary, the one it replaces.
     struct Increment {
         std::size_t place = 0;  // Index into the changes.
         std::int64_t by = 0;
@@ -102,8 +105,8 @@ std::unexpected<Error> too_many_changes();
 
 class Workspace {
 public:
-    // What one workspace leaves to the next. It holds only empty buffers, so no request can inherit
-    // anything from another.
+    // Buffers that one workspace passes to the next, to save allocations. They are emptied in
+    // between, so no request can inherit data from another.
     struct Buffers {
         storage::ChangeEncoder change;  // The change that is being made.
         crdt::Effects effects;
@@ -126,24 +129,29 @@ public:
     // For a request that runs in steps, and so has higher limits.
     void set_large() { spent_by_scripts_.is_large = true; }
     void set_now(Hlc now) { now_ = now; }
-    // `now` may be this far behind the true time, so new lifetimes last that much longer. A key
-    // that may have expired by then can only be replaced or deleted.
+    // Says that `now` may be this far behind the true time, as on a node that cannot check its
+    // clock. New lifetimes are lengthened by the lag, and a key that may already have expired can
+    // only be replaced or deleted.
     void set_lag(Duration lag) { lag_ms_ = lag / std::chrono::milliseconds(1); }
 
-    // The cluster's level. An owner must set it if other nodes will read what is written.
+    // Sets the cluster's feature level. The owner must call it if other nodes will read what is
+    // written.
     void set_feature_level(std::uint64_t level) { feature_level_ = level; }
 
     // The letters of notify-keyspace-events. They are not copied, and must stay valid.
     void set_notified(ByteView kinds) { notified_ = kinds; }
-    // The next message that is published takes this, and names it as its previous one.
+    // The client's previous message. The next one that is published refers to it, which lets
+    // subscribers keep the order of one publisher across partitions.
     [[nodiscard]] std::optional<model::MessagePlace>& previous_message() {
         return previous_message_;
     }
     // For a keyspace with a journal. Call it before anything is written.
     void make_labels() { labelling_.emplace(); }
-    // Merges get their labels only by these two, which do nothing without make_labels(). The first
-    // returns the keys that do not fit this entry, or `all`. Each must get a label for each of its
-    // pieces, before it changes again. The second returns where the next piece begins, if any does.
+    // These two label the keys that a merge has changed; without make_labels() they do nothing.
+    //
+    // label_merges() returns the keys whose labels do not fit this entry, or every key if `all` is
+    // set. Before such a key changes again, the caller must label it piece by piece with
+    // label_piece(), which returns where the next piece begins, or nothing after the last.
     Result<std::vector<Bytes>> label_merges(bool all = false);
     Result<Bytes> label_piece(OpenKey& key, ByteView from, std::uint64_t elements_max);
 
@@ -197,7 +205,8 @@ public:
     [[nodiscard]] ActiveBranch& branch() { return branch_.value(); }
     [[nodiscard]] Hlc now() const { return now_; }
     [[nodiscard]] std::uint64_t now_ms() const { return now_.micros() / 1000; }
-    // Returns what to add to a new lifetime of that length. One that is over at once stays so.
+    // Returns the lag to add to a new lifetime of that length. A lifetime that is not positive
+    // means "delete now", and is not lengthened.
     [[nodiscard]] std::int64_t lag_ms_for(std::int64_t length) const {
         return length > 0 ? std::min(lag_ms_, INT64_MAX - length) : 0;
     }
@@ -223,7 +232,8 @@ public:
 
     // ---- For collections and their indexes
 
-    // `is_new`: the caller knows that the store has nothing of it that matters.
+    // Loads the cells of one element. With `is_new` the caller promises that the store has none
+    // that matter, which saves the read.
     Result<Part*> part(OpenKey& key, crdt::Tag tag, ByteView element, bool is_new = false);
     Result<void> write(OpenKey& key, Part& part, crdt::Effect&& effect);
     // Returns an empty list for the effects on one part. It is valid until the next call.
@@ -237,7 +247,7 @@ public:
     [[nodiscard]] crdt::Writer derived_writer(const OpenKey& key) const {
         return {{dot_.hlc, key.is_active ? model::kLocalOrigin : dot_.origin}, seen_, now_};
     }
-    // Begins to sweep each collection that `before` counts, and the key's summary does not.
+    // Begins to sweep the collections that the key had in `before`, and no longer has.
     Result<void> sweep_deleted(OpenKey& key, const crdt::Summary& before);
     // Stores cells with earlier dots, which the caller has put into the key or its parts.
     Result<void> store(OpenKey& key, const storage::KeyChange& change);

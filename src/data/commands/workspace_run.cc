@@ -19,7 +19,7 @@ using model::OpReply;
 
 namespace {
 
-// It protects the stack. Clients reach four: two guards, a script, and its command.
+// Protects the stack. Clients can nest four deep: two guards, a script, and the script's command.
 constexpr std::uint8_t kCommandDepthMax = 16;
 
 // Sends the keyspace notifications of an action that has written.
@@ -126,7 +126,8 @@ Result<OpReply> Workspace::reap(OpenKey& key, const model::Reap& what) {
         return OpReply{.answer = std::int64_t{0}};
     }
     Evaluated done = TRY(commands::evaluate(model::Reap{}, key.core, next_writer()));
-    const Hlc written = version_of(key.core, {}).hlc;  // Reaping is no client's write.
+    // Reaping does not count as a client's write.
+    const Hlc written = version_of(key.core, {}).hlc;
     TRY(merge(key, std::move(done.effects)));
     TRY(sweep(*this, key, {}, swept_bytes_));
     TRY(sweep_expired_fields(*this, key, swept_bytes_));
@@ -168,7 +169,8 @@ Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& asked) {
         key.opened_expires_ms = UINT64_MAX;
     }
     const auto* const increment = std::get_if<model::Increment>(&action);
-    // Two records of one idempotency key are a conflict to log, and no siblings to choose from.
+    // Idempotency keys never keep siblings. Two concurrent records of one mean that a request has
+    // run twice, which is logged as a conflict.
     if (key.is_active && !branch().merge.empty() &&
         model::hidden_kind(name) != model::Hidden::kIdempotency) {
         const std::size_t place = change_count_;
@@ -190,7 +192,8 @@ Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& asked) {
     }
     const bool may_set_sketch = key.is_active && set != nullptr && !done.effects.empty();
     TRY(merge(key, std::move(done.effects)));
-    // As a string, it would lose all that it has counted to a PFADD in another region.
+    // A HyperLogLog that a client SETs is converted at once. Stored as a string, it would lose all
+    // its counts to a concurrent PFADD in another region.
     if (may_set_sketch && ByteView(set->value).starts_with("HYLL")) {
         TRY(spend(kWorkOfSketch));
         if (const auto sketch = crdt::Sketch::from_redis_string(set->value)) {
@@ -230,7 +233,8 @@ Result<OpReply> Workspace::call(ByteView name, const model::Call& call) {
     }
     if (call.is_wide) {
         for (const ByteView key : command->keys.in(words)) {
-            static_cast<void>(open(key));  // All that are missing are brought in together.
+            // Errors wait, so that all missing keys are loaded together.
+            static_cast<void>(open(key));
         }
         TRY(check_unspoiled());
     }
@@ -256,14 +260,16 @@ Result<OpReply> Workspace::call(ByteView name, const model::Call& call) {
     if (!ran) {
         reply.answer = std::move(ran).error();
     }
-    // The key that has the name of a hidden one says nothing of its version.
+    // A command on a hidden key reports no version, since the visible key of that name is
+    // unrelated.
     if (!call.is_wide && (command->flags & flag::kHidden) == 0) {
         reply.version = version_of(TRY(open(name))->core, now_);
     }
     return reply;
 }
 
-// A command that fails half-way cannot be taken back alone, so the whole request fails.
+// The changes of a single command cannot be undone. So if one fails after it has written, the
+// workspace is spoiled and the whole request fails.
 Result<void> Workspace::run(const Command& command, Invocation& call) {
     TRY(check_mode(command, rules()));
     if (depth_ == kCommandDepthMax) {

@@ -13,7 +13,8 @@ using model::VersionVector;
 
 namespace {
 
-// A row stays until it is trimmed, and by then nothing may hide it any more. So it is emptied.
+// A dead row stays in the store until it is trimmed, and the cell that hides it may be collected
+// first. So the row is overwritten with an empty cell.
 void drop_cell(KeyState& cells, const crdt::Field& field, storage::KeyChange& change) {
     const model::Dot dot = cells.find(field)->dot;
     change.superseded.push_back({field, dot});
@@ -21,7 +22,8 @@ void drop_cell(KeyState& cells, const crdt::Field& field, storage::KeyChange& ch
     cells.erase(field);
 }
 
-// Of several values, one may be covered. Amounts go only together.
+// Whether a group of cells may contain a dead one. Of several values, one may hide another; several
+// amounts die only all together.
 bool has_litter(const KeyState& cells) {
     for (KeyState::Group rest = cells.all(); !rest.empty();) {
         const KeyState::Group group = crdt::first_group(rest);
@@ -48,7 +50,7 @@ bool may_have_garbage(const OpenKey& key) {
 Result<void> collect(Workspace& keys, OpenKey& key, const crdt::Field& group,
                      const VersionVector& settled) {
     if (crdt::has_debris(key.core) || crdt::has_renewal(key.core)) {
-        return {};  // Its sweep has amounts to absorb, or its hidden elements may return.
+        return {};  // The hidden cells are still needed, by a sweep or to undo an expiry.
     }
     Part* const part = crdt::has_element(group.tag)
                            ? TRY(keys.part(key, crdt::value_tag(group.tag), group.element))
@@ -102,15 +104,17 @@ Result<void> collect(Workspace& keys, OpenKey& key, Remains remains, const Versi
     }
     // The buffer pool may still have a dead amount that a primary keyspace has left to be trimmed.
     TRY(collect(keys, key, crdt::Field{.tag = Tag::kCount}, settled));
-    // A region that has not heard of feature level 2 replaces the end of a life only while it has
-    // that setting. Without it, a new key would inherit the deadline in the regions that still do.
+    // Headers that mark lives are kept while this region has not heard of feature level 2. Without
+    // such a header its writes would not replace the end of a life, and in the regions that still
+    // have the header a new key would inherit the old deadline.
     const auto marks = [](const crdt::OwnedSetting& one) { return one.setting.marks_lives; };
     if (!keys.branch().marks_lives && std::ranges::any_of(crdt::settings_of(key.core), marks)) {
         return {};
     }
     const KeyState bare = bare_core(key.core, remains, settled);
     storage::KeyChange change{.name = key.name};
-    while (key.core.all().size() > bare.all().size()) {  // Headers sort first, and go together.
+    // Headers sort first, and are dropped all or none.
+    while (key.core.all().size() > bare.all().size()) {
         drop_cell(key.core, crdt::Field(key.core.all().front().field), change);
     }
     if (std::exchange(key.core.summary, bare.summary) == bare.summary && change.effects.empty()) {

@@ -102,7 +102,7 @@ Result<void> put_conflict(Workspace& keys, const Conflict& conflict) {
     return {};
 }
 
-// The cell is there only to travel, so no index lists it, and it is trimmed at once.
+// Stores a cell only so that it is replicated. No index lists it, and it is superseded at once.
 Result<void> store_in_passing(Workspace& keys, const crdt::Effect& sent) {
     OpenKey& key = *TRY(open_conflict_log(keys));
     return keys.store(
@@ -143,7 +143,8 @@ Result<bool> winner_stands(Workspace& keys, const Conflict& row) {
                 return each.cell.dot <= std::max(row.winner.dot, row.loser.dot);
             });
     }
-    if (row.rule == Conflict::Rule::kExpired) {  // The winner is that the value is missing.
+    // Here the winner is a deletion: the value is missing.
+    if (row.rule == Conflict::Rule::kExpired) {
         const crdt::Tag tag = crdt::tag_of(row.loser.type);
         return TRY(keys.type_of(row.key)) == Type::kNone ||
                (crdt::has_element(tag) && !crdt::shows(TRY(keys.part(key, tag, row.element))->cells,
@@ -161,7 +162,9 @@ Result<bool> winner_stands(Workspace& keys, const Conflict& row) {
            !(amounts && crdt::shows(cells.group(*amounts, row.element), key.header));
 }
 
-// The deletion covers all that this region has seen, so also cells that only another one holds.
+// Deletes the key and writes its value again, which makes regions that differ agree. The deletion
+// covers all writes that this region has seen, including cells that only another region still
+// holds.
 Result<void> write_anew(Workspace& keys, ByteView name) {
     OpenKey& key = *TRY(keys.open(name));
     const WholeValue value = TRY(whole_value_of(keys, name));
@@ -254,7 +257,8 @@ std::string first_conflict_id(Hlc since) {
 
 std::string Conflict::id() const {
     constexpr std::uint64_t kAboutAMinute = (std::uint64_t{1} << (26 + Hlc::kCounterBits)) - 1;
-    // The last of three runs may meet both others, which then never meet. So it needs two rows.
+    // If a request has run three times, the last run may meet both others while those never meet
+    // each other. That needs two rows, so the id also includes the winner.
     const Bytes place =
         fmt::format("{} {} {}{}{}{}", to_string(loser.dot.origin), key.size(), key,
                     rule >= Rule::kDiffers ? rule_name() : "", has_lost_value() ? element : "",
@@ -331,7 +335,7 @@ Result<void> receive_conflict(Workspace& keys, const crdt::Effect& sent) {
     return store_in_passing(keys, sent);  // A third region may get the write from this log.
 }
 
-// A row that cannot be read must not keep the branch busy for ever.
+// An unreadable row is skipped, so that it cannot block the branch's merging for ever.
 Result<void> take_conflict(Workspace& keys, ByteView row) {
     const auto conflict = base::from_bytes<Conflict>(row);
     return conflict ? put_conflict(keys, *conflict) : Result<void>();

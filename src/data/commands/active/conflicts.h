@@ -35,7 +35,7 @@ struct Conflict {
         model::Dot dot;
         model::VersionVector seen = {};  // The writes to this value that its writer knew.
         Bytes value = {};                // A score is a text. A hidden collection has none.
-        std::uint64_t bytes = 0;         // More than `value` has, if only its beginning is kept.
+        std::uint64_t bytes = 0;  // The full size, of which `value` may be only the beginning.
 
         [[nodiscard]] std::string vector() const;  // Of `seen` and `dot`.
     };
@@ -60,14 +60,16 @@ Result<void> log_conflict(Workspace& keys, Conflict conflict);
 Result<void> log_conflicts(Workspace& keys, std::vector<Conflict> conflicts);
 Result<void> log_difference(Workspace& keys, ByteView name);
 
-// A region that gets only the newest cells never meets some losers, so it gets their rows too.
-// Returns whether a region that has those writes may lack this row of the log.
+// A region that catches up from a snapshot gets only the newest cells, and so never sees some
+// losers. The rows of the log are therefore sent with the snapshot. Returns whether a region that
+// has the writes in `seen` may lack this row.
 bool may_lack_conflict(const model::VersionVector& seen, ByteView row);
 Result<void> take_conflict(Workspace& keys, ByteView row);
 
-// Only some regions see an expiry meet a renewal, but each log must have every loser: a change of
-// mode keeps only the home's. So such a row travels as a cell of the log's key, in a write of a
-// region that has it. The first function makes that cell, and the second merges it.
+// Only some regions see an expiry collide with a renewal. Yet each region's log must have every
+// loser, because a change of mode keeps only the home's log. So a region that has such a row sends
+// it to the others, as a cell of the log's key. send_conflict() makes that cell, and
+// receive_conflict() merges it.
 Result<void> send_conflict(Workspace& keys, ByteView id);
 Result<void> receive_conflict(Workspace& keys, const crdt::Effect& sent);
 

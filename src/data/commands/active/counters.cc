@@ -29,7 +29,8 @@ Result<Books> books_of(Workspace& keys, const OpenKey& key) {
     return books;
 }
 
-// A region on an old disk would sell again what it has forgotten.
+// Refuses while the leader writes under a stand-in origin. The region may then run on an old copy
+// of its disk, and would sell again the units whose sale it has forgotten.
 Result<void> write_books(Workspace& keys, OpenKey& key, const Books& books) {
     const model::Dot dot = keys.writer().dot;
     if (dot.origin != books.self) {
@@ -72,7 +73,8 @@ Result<void> bcounter_decrby(Invocation& call) {
     }
     if (!books.spend(units)) {
         const crdt::EscrowRow& own = books.rows.at(books.self);
-        // Earlier commands of this request are thrown away with it, and will need rights again.
+        // The demand includes what earlier commands of this request have spent, because they are
+        // undone with it and will need those rights again.
         OpenKey stored{.name = key.name};
         TRY(call.keys.source().core(stored.name, stored.core));
         const std::int64_t earlier =
@@ -247,7 +249,8 @@ Result<void> fill_counter(Workspace& keys, OpenKey& key, const model::Change& fr
     if ((sellable > 0 && !books.grant(sellable)) || (frozen > 0 && !books.grant_frozen(frozen))) {
         return too_many();
     }
-    books.rows.at(books.self).leaves = !keys.rules().has_peers;  // A region will adopt the rights.
+    // An active region adopts these rights later.
+    books.rows.at(books.self).leaves = !keys.rules().has_peers;
     books.tend(keys.writer().dot.hlc, {});
     return write_books(keys, key, books);
 }

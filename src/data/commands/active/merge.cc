@@ -24,7 +24,8 @@ constexpr Duration kMergeIsLateAfter = std::chrono::seconds(2);
 // These types have no elements, and the summary counts each as one.
 constexpr Tag kCountedCoreTags[] = {Tag::kSiblings, Tag::kFlag, Tag::kEscrow, Tag::kSketch};
 
-// The newer version of a cell keeps what the older one knew of third cells (crdt/cell.h).
+// Replaces a cell by a newer version, which inherits what the older one has cleared and absorbed
+// (crdt/cell.h).
 void put_newer(KeyState& cells, Effect effect, storage::KeyChange& change) {
     if (const Cell* const older = cells.find(effect.field)) {
         effect.cell.clears.join(older->clears);
@@ -202,7 +203,8 @@ Result<bool> merge_cell(Workspace& keys, OpenKey& key, const Effect& effect) {
         TRY(judge_values(keys, key, effect, *there));
     }
     if (there != nullptr && there->dot >= cell.dot) {
-        if (there->dot != cell.dot) {  // A third region may get the loser from this log.
+        // The loser is logged too, since a third region may get it only from this log.
+        if (there->dot != cell.dot) {
             change.effects = {effect};
             change.superseded = {{field, cell.dot}};
             TRY(keys.store(key, change));

@@ -1,8 +1,8 @@
 // What a branch of an active keyspace does to its keys besides running commands: it merges the
 // cells of other regions, and collects dead ones. See docs/decisions/0039-active-keyspaces.md.
 //
-// The workspace must write as model::kLocalOrigin. It adds only derived cells and conflicts, so a
-// merge decides nothing that another region could decide otherwise.
+// The workspace must write as model::kLocalOrigin. A merge adds only derived cells and conflict
+// rows, never a write of its own, so all regions reach the same state from the same cells.
 #pragma once
 
 #include "commands/workspace.h"
@@ -22,10 +22,12 @@ Bytes tag_in(model::SlotRange slots);
 Result<OpenKey*> open_to_merge(Workspace& keys, ByteView name,
                                std::span<const crdt::Effect> effects);
 
-// Joins a cell of another region with the key's own. The key may have debris only from a deletion
-// that left no survivors. Returns false if this cell is a deletion whose survivors are not all
-// counted yet, or whose losers are not all logged. Then nothing may use the key until it is swept,
-// and another call with this cell has returned true.
+// Merges one cell of another region into the key. The key may have debris only from a deletion that
+// left no survivors.
+//
+// Returns false if the cell is a deletion that needs more than one entry, to count its survivors or
+// to log its losers. The key must then stay unused until it has been swept, and another call with
+// the same cell has returned true.
 Result<bool> merge_cell(Workspace& keys, OpenKey& key, const crdt::Effect& effect);
 
 // Call it before merge_cell(). If the cell comes late, and meets a write that `known` does not
@@ -37,17 +39,18 @@ Result<void> note_if_late(Workspace& keys, const OpenKey& key, const crdt::Effec
 // or replace those of their own origin, and leave nothing.
 bool may_have_garbage(const OpenKey& key);
 
-// All regions have the writes in `settled`, and each write still to come was made after them.
+// For the functions below, `settled` names the writes that all regions have, and that every future
+// write will have seen. A cell that such a write hides can never show again.
 //
 // Drops the dead cells under one tag and element.
 Result<void> collect(Workspace& keys, OpenKey& key, const crdt::Field& group,
                      const model::VersionVector& settled);
 
-// What a walk over all cells of a key has found, since `settled` was fixed.
+// What a walk over all cells of a key has found. The walk began after `settled` was determined.
 struct Remains {
     bool has_covered = false;   // Cells that the header hides.
     bool has_elements = false;  // Cells of elements, dead or alive.
-    model::Dot restored = {};   // The note of a renewal, if the walk has done all that it asks for.
+    model::Dot restored = {};  // The renewal note whose elements the walk has all restored, if any.
 };
 // Returns the key's core without the header and summary that it no longer needs.
 crdt::KeyState bare_core(crdt::KeyState core, Remains remains, const model::VersionVector& settled);

@@ -23,8 +23,8 @@ constexpr std::uint64_t kLoggedElementsMax = 64;
 constexpr std::size_t kLoggedBytesMax = std::size_t{1} << 20;
 
 struct RenewalNote {
-    model::Dot first;  // The first renewal that was missed. The ids of the rows are made of it.
-    model::Dot last;   // The last one. A deletion that has seen it is no mistake, and stands.
+    model::Dot first;  // The first renewal that was missed. The conflict rows' ids derive from it.
+    model::Dot last;  // The last renewal. A deletion that has seen it is deliberate, and stands.
     std::uint64_t until_ms = 0;  // The deadline of the last one.
     Type type = Type::kNone;
     VersionVector deleted;     // These writes were rightly deleted, and do not return.
@@ -62,8 +62,9 @@ Result<void> write_note(Workspace& keys, OpenKey& key, const RenewalNote& note) 
     return keys.store(key, change);
 }
 
-// Returns the longest setting that the deletion has not seen, although it has seen the same life
-// begin. Without that condition, each window of a rate limiter would count as renewed after a cut.
+// Returns the latest deadline that the deletion has not seen, among those set in a life of the key
+// whose beginning it has seen. Without that second condition, a key that is created anew for each
+// period, like the window of a rate limiter, would count as renewed after every network partition.
 std::optional<crdt::OwnedSetting> missed_renewal(const OpenKey& key, const VersionVector& clears,
                                                  Hlc now) {
     const auto was_seen = [&clears](const VersionVector::Entry& one) {
@@ -90,7 +91,8 @@ struct MistakenExpiry {
     const crdt::Cell& deletion;
     RenewalNote& note;
 
-    // The deletion takes the part of an amount that it has seen, even if the cell is newer.
+    // Whether the deletion hides any of these cells. It takes the part of an amount that it has
+    // seen, even if the amount's cell has grown since.
     [[nodiscard]] bool takes_from(const KeyState& cells) const {
         return std::ranges::any_of(cells.all(), [&](const Effect& each) {
             const auto& [field, cell] = each;
@@ -163,8 +165,8 @@ std::optional<crdt::Cell> hidden_value(const OpenKey& key, const Part& part,
     return std::ranges::any_of(part.cells.all(), outdates) ? std::nullopt : std::optional(value);
 }
 
-// The write that found the key expired has begun a life without a deadline. That gives way to the
-// renewal, or to whatever clients have set since.
+// Returns the deadline of the restored key. The write that found the key expired began a life
+// without a deadline. The missed renewal overrides that, unless clients have set another since.
 std::uint64_t renewed_deadline_ms(const OpenKey& key, const RenewalNote& note) {
     std::optional<std::uint64_t> longest_ms;
     for (const auto& [by, setting] : crdt::living_settings(key.core)) {
@@ -186,8 +188,9 @@ Result<void> write_renewed_deadline(Workspace& keys, OpenKey& key, std::uint64_t
                                         until_ms == UINT64_MAX ? kPersists : kExpires, until_ms)});
 }
 
-// The life that the expiry has begun gets the renewed deadline even if no element returns, as with
-// a counter. But a client that has set or deleted the key meant to begin a life without one.
+// Gives the renewed deadline to the life that began after the expiry, even if no element is
+// restored, as with a counter. It does not if a client has set or deleted the key, and so meant to
+// begin a life without a deadline.
 Result<void> restore_deadline(Workspace& keys, OpenKey& key, const RenewalNote& note) {
     const auto begins_life = [](const crdt::OwnedSetting& one) {
         return one.setting.kind == crdt::ExpirySetting::Kind::kBegun;
@@ -263,7 +266,8 @@ Result<void> restore_renewed(Workspace& keys, OpenKey& key, const model::Reap& w
     if (!note) {
         return {};
     }
-    // A key that readers have found expired must not return by a write, whose label lacks its rest.
+    // Waits for step 2. It also waits while readers may have found the key expired, since this
+    // write would then revive it, and its label would show a feed only one element of the key.
     if (keys.now() < key.core.find(Tag::kRenewal, {}, {})->dot.hlc ||
         (key.header.expired(keys.branch().expired_until) && !key.header.expired(keys.now()))) {
         return fail(Errc::kRetry, "another region may have changed the key");

@@ -25,8 +25,9 @@ constexpr std::pair<ByteView, ByteView> kMergeRules[] = {
     {"@hyperloglog", "unites"},
     {"bitop @generic @set @sorted-set @geo", "DEL, then writes"}};
 
-// A late entry of a stream lands before those that were read, so a cursor would skip it. A new
-// lifetime rewrites its field, so it would undo a concurrent HSET or HDEL.
+// Whether a command needs a single order of writes, and so is refused in an active keyspace. An
+// entry of a stream that arrives late sorts before those already read, so a cursor would skip it.
+// Setting a field's lifetime rewrites the field, so it would undo a concurrent HSET or HDEL.
 bool needs_one_order(ByteView name, ByteView group) {
     return (group == "coordination" && name != kGuardedRow && !name.starts_with("idempoten")) ||
            (group == "hash" &&

@@ -14,8 +14,9 @@ using namespace flag;
 
 namespace {
 
-// Hides what could differ between regions: the database, the clock, and the addresses of tables,
-// which also decide the order of pairs(). It is one line, so that errors name the user's lines.
+// A merge function must give the same result in every region. This prelude hides what could differ:
+// the database, the clock, and the addresses of tables, which also decide the order of pairs(). It
+// is a single line, so that errors report the line numbers of the user's code.
 constexpr ByteView kMergePrelude =
     "local merge, _G, load, loadstring, redis, cmsgpack, next, os "
     "local table = {concat = table.concat, insert = table.insert, remove = table.remove, "
@@ -90,7 +91,7 @@ bool needs_text(const model::Action& action) {
     return !is_any_of<model::Look, model::GetTimeLeft, model::Remove, model::Expire>(action);
 }
 
-// SIBLINGS GET key. A counter, or a string from before the setting, is one value.
+// SIBLINGS GET key. A counter, or a string written before merge=siblings was set, has one value.
 Result<void> siblings_get(Invocation& call) {
     const OpenKey& key = *TRY(call.keys.open(call.words[2]));
     crdt::Siblings all{.context = crdt::encode_context({}, key.name.key)};

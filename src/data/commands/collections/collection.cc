@@ -38,7 +38,7 @@ public:
 
     // Makes the index follow a write to that field. The sizes tell whether it came or went.
     Result<void> change(ByteView field, Size before, Size after);
-    // Sorts so many fields by hash, unless they are.
+    // Sorts the hash, which has this many fields, by hash values if it is still numbered.
     Result<void> drop_numbers(std::uint64_t fields);
 
 private:
@@ -87,7 +87,8 @@ Result<std::optional<std::uint32_t>> FieldOrder::last_number(Size size) {
     if (size.fields == 0) {
         return numbers_new_ ? std::optional<std::uint32_t>(0) : std::nullopt;
     }
-    if (size.fields > kSmallElementsMax) {  // Its bytes may include those of another type.
+    // Only the count decides; the bytes may include another type's.
+    if (size.fields > kSmallElementsMax) {
         return std::nullopt;
     }
     const ByteView last = TRY(index_.leaf_at(size.fields - 1)).sort_key;
@@ -311,7 +312,7 @@ Result<std::vector<Item>> Collection::items(std::uint64_t from, std::uint64_t co
         }
         const Result<Part*> part = keys_->part(*key_, tag_, item.element);
         if (!part && part.error().code == Errc::kRetry) {
-            continue;  // The workspace is spoiled. The others are brought in with this one.
+            continue;  // The workspace is spoiled. Go on, so that all missing parts load together.
         }
         MaybeBytes value = value_in(*TRY(part), item.element);
         if (!value) {
@@ -405,8 +406,8 @@ Result<bool> Collection::write_cells(ByteView element, const MakeEffects& make, 
     return is_resized;
 }
 
-// A part has the values of one element, and then its amounts. FieldOrder makes the sort keys of a
-// hash.
+// A part has the values of one element, followed by its amounts. The sort key of a hash's field
+// stays empty here, since FieldOrder makes it.
 Collection::Counted Collection::counted(const Part& part, ByteView element) const {
     Counted now;
     const KeyState::Group values = part.cells.all(tag_);
@@ -575,8 +576,8 @@ struct Draw {
     std::uint64_t among;
 };
 
-// Floyd's sampling: one draw for each rank, however many are taken already. Its order is not
-// random, so the ranks are shuffled as they come.
+// Floyd's sampling algorithm, which needs exactly one draw for each rank. It picks a random set but
+// not in random order, so the ranks are shuffled as they come.
 std::vector<std::uint64_t> different_ranks(base::Rng& rng, Draw draw) {
     std::set<std::uint64_t> taken;
     std::vector<std::uint64_t> ranks;
@@ -626,7 +627,8 @@ Result<std::vector<Bytes>> pick(Invocation& call, crdt::Type type, std::int64_t 
     std::size_t bytes = 0;
     for (const std::uint64_t rank : (count < 0 ? any_ranks : different_ranks)(
              keys.rng(), {.count = wanted, .among = living})) {
-        // A missing node spoils the workspace. Continue, so that the others are brought in with it.
+        // A node that is not in memory spoils the workspace. Go on, so that all such nodes load
+        // together.
         const auto sort_keys =
             index.range(rank + (std::ranges::upper_bound(gaps, rank) - gaps.begin()), 1);
         if (sort_keys) {

@@ -57,7 +57,8 @@ public:
     Result<model::MaybeBytes> get(ByteView element);
     Result<std::optional<Item>> find(ByteView field);
     Result<std::optional<double>> score(ByteView member);
-    // Call it for each of many elements before reading them: they then come from the disk together.
+    // Starts loading an element. Call it for each of many elements before reading any, so that they
+    // come from the disk in one round.
     void want(ByteView element);
 
     // Returns how many elements have a lower sort key. Any bytes may be asked for.
@@ -87,8 +88,9 @@ public:
     // they were the last.
     Result<std::int64_t> remove_each(std::span<const ByteView> elements, char kind, ByteView event);
 
-    // Writes a list position or a stream's id that was just made, without loading it. Each new
-    // attempt would make another one, and miss that. No value may be stored there, even hidden.
+    // Writes an element under a newly made list position or stream id, without loading it first. A
+    // load could never succeed: each retry would make another position, which again is not in
+    // memory. No cell may exist under that name, not even a hidden one.
     Result<void> put_fresh(ByteView position, ByteView value);
 
     // The caller must have checked that the field is an integer and the sum fits, or that the new
@@ -108,11 +110,11 @@ public:
         std::uint64_t expires_ms = 0;
     };
     [[nodiscard]] Counted counted(const Part& part, ByteView element) const;
-    // Makes both agree with the element's cells. Returns whether the size has changed. Without
-    // `reorders`, the caller has changed the index already.
+    // Updates the index and the summary from the element's cells. Returns whether the size has
+    // changed. If `reorders` is false, the caller has already updated the index.
     Result<bool> recount(const Part& part, ByteView element, const Counted& before,
                          bool reorders = true);
-    // Counts an element that shows, unless the index has it.
+    // Adds an element that has survived a deletion to the index, unless it is there already.
     Result<void> keep(ByteView element);
     // Removes a field that has expired.
     Result<void> reap(ByteView field);

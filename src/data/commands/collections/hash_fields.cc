@@ -19,7 +19,7 @@ constexpr std::int64_t kFieldIsDeleted = 2;
 
 // ---- Words
 
-// How a number tells an expiry.
+// The unit and the base of a number that gives an expiry.
 struct ExpiryScale {
     ByteView option;
     std::uint64_t unit_ms;

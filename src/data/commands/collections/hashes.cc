@@ -75,7 +75,8 @@ Result<void> hincrby(Invocation& call) {
     return {};
 }
 
-// The sum is set, as by INCRBYFLOAT: its digits depend on the order of the additions.
+// Outside active keyspaces the sum is stored as a value, as by INCRBYFLOAT, because adding the same
+// increments in another order could give other digits.
 Result<void> hincrbyfloat(Invocation& call) {
     const std::optional<long double> by = parse_real(call.words[3]);
     if (!by) {

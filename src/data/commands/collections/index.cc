@@ -11,8 +11,8 @@ namespace {
 // Each change writes a node of every level, so nodes are small.
 constexpr std::size_t kNodeBytes = 512;
 constexpr std::size_t kSplitFrom = 6;  // Entries.
-// A range reads many leaves, so a leaf of long sort keys may grow larger. One that is filled from
-// its end seldom changes again, and may have twice as many.
+// Range reads visit many leaves, so a leaf with few, long sort keys may grow beyond kNodeBytes. A
+// leaf that is filled by appending seldom changes again, and may have twice as many.
 constexpr std::size_t kFewSortKeys = 8;
 constexpr std::size_t kLeafOfFewBytes = 2048;
 
@@ -54,7 +54,8 @@ std::unexpected<Error> broken_index() {
 
 }  // namespace
 
-// The header hides no node: a sweep reads those of deleted collections.
+// Nodes are read without the key's header, which would hide those of a deleted collection. A sweep
+// must still walk them.
 Result<Part*> Index::load(std::uint64_t number) {
     Part& part = *TRY(keys_.part(key_, Tag::kIndex, Node::name_of(type_, number)));
     if (!part.node) {
@@ -65,7 +66,7 @@ Result<Part*> Index::load(std::uint64_t number) {
     return &part;
 }
 
-// write_nodes() takes a part's node away.
+// The cached pointer is stale if write_nodes() has taken the part's node.
 Result<Part*> Index::load(std::uint64_t number, KnownNode& known) {
     if (known.part == nullptr || known.number != number || known.type != type_ ||
         !known.part->node) {
@@ -97,7 +98,7 @@ Result<std::uint64_t> Index::set_root_aside(std::uint64_t after) {
     return number;
 }
 
-// The bytes of a node count only when it is written.
+// Marks the nodes as changed. Their bytes are counted once, when write_nodes() encodes them.
 Result<void> Index::note_change(std::span<const Level> way) {
     for (const Level& level : way) {
         level.part->is_node_changed = true;
@@ -105,7 +106,7 @@ Result<void> Index::note_change(std::span<const Level> way) {
     return keys_.count_written(key_, 0);
 }
 
-// No tag sorts behind that of nodes.
+// Nodes have the greatest tag, so their parts are the last of the key.
 Result<void> Index::write_nodes(Workspace& keys, OpenKey& key) {
     const crdt::Writer writer = keys.derived_writer(key);
     for (auto each = key.parts.rbegin(); each != key.parts.rend() && each->first.tag == Tag::kIndex;
@@ -180,7 +181,8 @@ Result<bool> Index::insert(ByteView sort_key) {
         at < leaf->node->size() && leaf->node->sort_key(at) == sort_key) {
         return false;
     }
-    // What is added at the end, as to a stream, leaves full nodes behind.
+    // When appending, as to a stream, a node is split at its end, so that the nodes left behind are
+    // full.
     const bool is_last = std::ranges::all_of(way, [](const Level& level) {
         return level.at + (level.part->node->height() > 0 ? 1 : 0) == level.part->node->size();
     });

@@ -43,7 +43,7 @@ public:
     Result<Node*> read(std::uint64_t number);
     Result<Node> take(std::uint64_t number);
 
-    // Empties the tree. Its root gets a new number above `after`, which is returned.
+    // Empties the tree by moving its root to a new number above `after`. Returns that number.
     Result<std::uint64_t> set_root_aside(std::uint64_t after);
 
     // Writes the cells of the key's changed nodes.
@@ -54,8 +54,9 @@ private:
         Part* part;
         std::size_t at;
     };
-    // A way leads from the root to a place in a leaf. Its levels lie in the caller's Room, which is
-    // left uninitialised. It is enough for any tree, because a height is one byte.
+    // A Way is the path from the root to a position in a leaf. Its levels are stored in the
+    // caller's Room, which is left uninitialised for speed. 256 levels suffice, because a height is
+    // one byte.
     using Way = std::span<Level>;
     using Room = std::array<Level, 256>;
 

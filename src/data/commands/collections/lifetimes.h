@@ -9,7 +9,7 @@ namespace distkv::commands {
 
 class Lifetimes {
 public:
-    // Trees are named by types. Strings have no tree, so their name is free.
+    // A key's trees are distinguished by type. Strings need no tree, so this one uses their type.
     static constexpr crdt::Type kTree = crdt::Type::kString;
 
     Lifetimes(Workspace& keys, OpenKey& key) : keys_(keys), key_(key), tree_(keys, key, kTree) {}

@@ -103,7 +103,8 @@ Result<void> lmpop(Invocation& call) {
     return {};
 }
 
-// It pushes before it pops, so a list of one element that is rotated keeps its expiry.
+// Pushes before it pops, so that rotating a list of one element does not delete the key and its
+// expiry.
 Result<void> move_value(Invocation& call, End from, End to, bool blocks) {
     std::optional<Wait> wait;
     if (blocks) {

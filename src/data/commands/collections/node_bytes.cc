@@ -7,7 +7,8 @@ namespace {
 constexpr std::uint8_t kNodeVersion = 1;
 constexpr std::size_t kUsualEntriesMax = 64;
 
-// These two work in place. A ZADD passes over 140 entries, and a Decoder takes far longer for that.
+// These two functions read and write varints in place. A ZADD passes over about 140 entries, which
+// takes far longer with base::Decoder.
 char* put_number(std::uint64_t number, char* at) {
     for (; number >= base::kVarintHasMore; number >>= 7U) {
         *at++ = static_cast<char>(number | base::kVarintHasMore);
@@ -16,7 +17,7 @@ char* put_number(std::uint64_t number, char* at) {
     return at + 1;
 }
 
-// The zero byte behind a string ends every number, so this reads no further than that.
+// The string's terminating zero ends any varint, so this never reads past it.
 std::uint64_t take_number(const char*& at, bool& is_padded) {
     const auto next = [&at] { return std::uint64_t{static_cast<std::uint8_t>(*at++)}; };
     std::uint64_t number = next();
@@ -24,7 +25,7 @@ std::uint64_t take_number(const char*& at, bool& is_padded) {
         byte = next();
         is_padded = is_padded || byte == 0;
         weight *= base::kVarintHasMore;
-        number += (byte - 1) * weight;  // Less the bit that announced this byte.
+        number += (byte - 1) * weight;  // The 1 cancels the previous byte's continuation bit.
     }
     return number;
 }
@@ -45,7 +46,7 @@ Result<NodeBytes> NodeBytes::of(Bytes encoded) {
     const char* const begin = encoded.c_str();
     const char* const end = begin + encoded.size();
     const char* at = in.rest().data();
-    bool is_padded = false;  // Only the shortest form of a number says where its entry begins.
+    bool is_padded = false;  // begin_of() relies on varints having their shortest form.
     while (at < end) {
         const std::uint64_t key_bytes = take_number(at, is_padded);
         if (at > end || key_bytes > static_cast<std::uint64_t>(end - at)) {
@@ -113,7 +114,7 @@ std::size_t NodeBytes::search(ByteView sought) const {
     return std::ranges::upper_bound(later, sought, {}, key_of) - later.begin();
 }
 
-// Makes the last bytes before that entry more or fewer, and returns them to be written anew.
+// Resizes the bytes that precede that entry, and returns a pointer to them for rewriting.
 char* NodeBytes::resize_before(std::size_t at, Resize bytes) {
     const std::size_t begin = begin_of(at) - bytes.from;
     if (bytes.to != bytes.from) {

@@ -15,7 +15,7 @@ namespace distkv::commands {
 class NodeBytes {
 public:
     struct Entry {
-        ByteView sort_key;  // For a child: none of its keys is lower, unless it is the first.
+        ByteView sort_key;  // For a child: a lower bound of its keys, except for the first child.
         std::uint64_t child = 0;
         std::uint64_t count = 1;
     };

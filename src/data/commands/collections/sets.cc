@@ -19,7 +19,8 @@ Result<Collection> open_set(Invocation& call) {
 
 // ---- Writing
 
-// Writes a member that is there already too: the addition must outlive a concurrent removal.
+// A member that exists already is written again, so that this addition wins over a concurrent
+// removal in another region.
 Result<std::int64_t> add_members(Workspace& keys, ByteView key, wire::RespArguments members) {
     Collection set = TRY(Collection::open(keys, key, kSet));
     std::int64_t added = 0;

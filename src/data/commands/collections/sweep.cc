@@ -50,7 +50,8 @@ Result<void> write_debris(Workspace& keys, OpenKey& key, const Debris& debris) {
                               base::to_bytes(debris, kDebrisFields)));
 }
 
-// Without this, another region's next increment would bring its whole count back.
+// Absorbs the amounts of a deleted element in an active keyspace. An amount is a region's running
+// total, so that region's next increment would otherwise bring its whole count back.
 Result<void> absorb_deleted(Workspace& keys, OpenKey& key, Part& part) {
     model::VersionVector own;  // What this region has deleted.
     for (const auto& [field, cell] : key.core.group(Tag::kHeader)) {
@@ -91,7 +92,8 @@ Result<void> sweep_last_node(Workspace& keys, OpenKey& key, Debris& debris, std:
         if (key.is_active) {
             debris.passed.emplace_back(type, element_of(type, node.sort_key(at)));
         }
-        // A missing one spoils the workspace. Continue, so that the others are brought in with it.
+        // An element that is not in memory spoils the workspace. Go on, so that all such load
+        // together.
         if (const auto part =
                 keys.part(key, crdt::tag_of(type), element_of(type, node.sort_key(at)))) {
             TRY(sweep_element(keys, key, **part));
@@ -119,7 +121,7 @@ Result<void> sweep_element(Workspace& keys, OpenKey& key, Part& part) {
     const crdt::Field& first = part.cells.all().front().field;
     const Tag tag = crdt::value_tag(first.tag);
     crdt::Effects effects;
-    // The writer has no header, so it removes what only the header hides.
+    // The writer is given no header, so it also removes the cells that the header already hides.
     if (!crdt::shows(part.cells, tag, first.element, key.header) ||
         MUTANT(commands_sweep_takes_the_living)) {
         crdt::remove_element(part.cells, tag, first.element, keys.writer(), effects);
@@ -149,8 +151,10 @@ Result<void> sweep_expired_fields(Workspace& keys, OpenKey& key, std::size_t& by
 Result<void> sweep(Workspace& keys, OpenKey& key, std::span<const crdt::Type> deleted,
                    std::size_t& bytes) {
     Debris debris = TRY(debris_of(key));
-    for (const crdt::Type tree : deleted) {  // The next collection needs the root's place.
-        if (keys.is_large() && bytes >= kSweptBytesMax) {  // It may delete thousands of them.
+    // A new collection needs the root's number, so it is freed now.
+    for (const crdt::Type tree : deleted) {
+        // A large request may delete thousands of keys.
+        if (keys.is_large() && bytes >= kSweptBytesMax) {
             debris.last_number = TRY(Index(keys, key, tree).set_root_aside(debris.last_number));
             debris.nodes.emplace_back(tree, debris.last_number);
             continue;

@@ -27,7 +27,7 @@ namespace {
 
 constexpr std::size_t kFencesMax = 8;
 constexpr std::size_t kBodyDigestBytes = 16;
-// Each repeat writes the record again, to count itself.
+// Bounds the stored reply, because each repeat rewrites the whole record to update its counter.
 constexpr std::size_t kKeptAnswersBytesMax = std::size_t{256} << 10;
 constexpr model::Lifetime kRecordLifetime{.kind = model::Lifetime::Kind::kFor,
                                           .ms = std::int64_t{24} * 60 * 60 * 1000};
@@ -35,7 +35,7 @@ constexpr model::Lifetime kRecordLifetime{.kind = model::Lifetime::Kind::kFor,
 // The value of an idempotency key.
 struct FirstUse {
     Bytes digest;
-    Bytes rights;  // A digest of the rules that its scripts had. Empty: they could do all.
+    Bytes rights;  // A digest of the rules that applied to its scripts. Empty: unrestricted.
     Bytes command;
     Hlc at;
     std::int64_t repeats = 0;
@@ -117,8 +117,9 @@ Result<void> keep_use(Workspace& keys, ByteView key, const FirstUse& use,
     return {};
 }
 
-// The user has passed the gate with the same commands. But a script may use any key, so its answer
-// goes only to a user with the same rules, or with all rights.
+// Answers a request whose idempotency key is used already. The user has passed the gate with the
+// same commands, so it may see their replies. A script, however, may have read any key. Its reply
+// goes only to a user with the same rules as the first, or with all rights.
 Result<void> answer_repeat(Invocation& call, const Guard& guard, ByteView rights, FirstUse use) {
     const bool is_same = use.digest == guard.digest;
     const bool may_know = rights.empty() || rights == use.rights;
@@ -249,7 +250,7 @@ Result<wire::RespArguments> Guard::take(wire::RespArguments words) {
     return words.subspan(3);
 }
 
-// A stored reply is encoded already, so the version of RESP belongs to the body.
+// The version of RESP is part of the digest, because the stored reply is already encoded in it.
 Bytes digest_of_body(std::span<const Op> ops, ByteView more) {
     base::Encoder body;
     body.bytes(more);
@@ -293,7 +294,8 @@ Result<Op> guarded(Guard guard, std::vector<Op> ops) {
         keys.push_back(model::hidden_key(Hidden::kIdempotency, *guard.key));
         guard.digest = guard.digest.empty() ? digest_of_body(within.ops) : guard.digest;
     }
-    // Requests with the same first key run as a batch, so it must be the client's.
+    // The operation's key is the client's first one, not a hidden key. Requests with the same first
+    // key share a transaction batch, and those that contend do so on the client's key.
     const bool has_key = !within.ops.empty() && !within.ops.front().key.empty();
     Bytes first(has_key ? within.ops.front().key : model::name_in(keys.back()));
     std::vector<Bytes> words{Bytes(kGuardedRow), std::to_string(keys.size())};
@@ -326,7 +328,8 @@ Result<bool> has_used_key(Workspace& keys, std::span<const Op> ops) {
     return guard.key && TRY(first_use_of(keys, *guard.key)).has_value();
 }
 
-// The row names the runs and not the cells, so it is the same whichever of their repeats meet.
+// The conflict names the two runs rather than their cells. Repeats rewrite the cells, and the row
+// must be the same whichever versions of them meet.
 Result<void> log_second_run(Workspace& keys, ByteView key, ByteView record, ByteView other) {
     const auto side_of = [](ByteView bytes) {
         const auto use =

@@ -31,7 +31,8 @@ struct Guard {
     Result<wire::RespArguments> take(wire::RespArguments words);
 };
 
-// Covers what the client has sent, and nothing that its node has added. `more` is covered too.
+// Returns a digest of what the client has sent, and of `more`. It leaves out the words that a node
+// adds, since a repeat may arrive at another node.
 Bytes digest_of_body(std::span<const model::Op> ops, ByteView more = {});
 
 // The operation counts as a write, whatever it wraps. So only the home's leader answers it.

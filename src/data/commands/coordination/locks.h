@@ -12,7 +12,7 @@ Result<void> check_guard_name(ByteView what, ByteView name);
 
 // These are for a command with flag::kHidden.
 Result<bool> passes_fence(Workspace& keys, ByteView lock, ByteView token);
-// Writes the last pair of a SHOW.
+// Writes the field `expires_in_ms`, with which the replies of the SHOW commands end.
 Result<void> say_expiry_of(Invocation& call, ByteView hidden_key);
 
 }  // namespace distkv::commands

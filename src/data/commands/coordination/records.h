@@ -1,5 +1,6 @@
-// Reads the records in hidden keys. A copy may have brought any bytes, and then all replicas have
-// the same. So the error is final: after kCorrupt, a coordinator would retry until its timeout.
+// Decodes the record in a hidden key. A restore may have written any bytes there, and then all
+// replicas have the same ones. So the error is kInvalid, which is final; after kCorrupt a
+// coordinator would try other replicas until its timeout.
 #pragma once
 
 #include "base/fields.h"

@@ -1,5 +1,6 @@
-// RESERVE and RESERVATION. A refusal may have written: it frees expired units, or notes the failed
-// attempt. So it is written as the reply, and only a mistake in the words is returned.
+// RESERVE and RESERVATION. Even a refusal may write, to free expired units or to record the failed
+// attempt. Returning it as an error would undo those writes, so it is written as the reply. Only
+// errors that precede any write are returned.
 #include "commands/collections/ordered.h"
 #include "commands/coordination/stock.h"
 #include "commands/families.h"

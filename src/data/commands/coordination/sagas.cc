@@ -70,7 +70,7 @@ bool can_be_step(const Op& op) {
         return true;  // A later release may know it. Here it fails like any step.
     }
     if (row->group == "scripting") {
-        // Compiled code is cached by its digest, so a false one would replace another script.
+        // Compiled code is cached by its SHA-1, so a forged one could replace another script.
         const ByteView sha = words[row->name.starts_with("fcall") ? words.size() - 2 : 1];
         return sha.empty() || sha == wire::sha1_hex(words.back());
     }
@@ -100,12 +100,13 @@ public:
                (saga_.state != SagaState::kRunning || saga_.replies.size() <= saga_.position);
     }
 
-    // Returns false if that is known already.
+    // Records that the steps are damaged. Returns false if that was recorded already.
     bool note_damage() {
         return std::exchange(saga_.compensation_error, kDamagedSteps) != kDamagedSteps;
     }
 
-    // A script may have written before it failed. Only a spoiled workspace drops that.
+    // Runs the next step or compensation. A script may have written before it failed, so a failure
+    // spoils the workspace, which discards those writes.
     Result<void> advance(ByteView rights) {
         Op op = next();
         if (!rights.empty()) {
@@ -135,7 +136,8 @@ public:
         }
     }
 
-    // Returns false if that is known already: a compensation may fail for a long time.
+    // Records a failure. Returns false if nothing has changed, so that a compensation which keeps
+    // failing in the same way causes no writes.
     bool fail(ByteView error) {
         if (saga_.state == SagaState::kRunning) {
             saga_.step_error = describe("step", saga_.position + 1, error);
@@ -176,7 +178,8 @@ private:
             {Errc::kInvalid, Bytes(kFailedStep).append(error.substr(0, kSagaTextBytesMax))});
     }
 
-    // A script is judged by the commands that it runs, since EVALSHA is stored as EVAL.
+    // Applies the user's present rights to a step. A script is checked only by the commands that it
+    // runs, since EVALSHA is stored as EVAL, which the user may not be allowed.
     Result<void> limit_to(ByteView rights, model::Call& call) {
         call.rights = rights;
         const std::vector<ByteView> words(call.words.begin(), call.words.end());
@@ -258,7 +261,7 @@ Result<SagaAnswer> move_saga(Workspace& keys, ByteView id, Saga saga, wire::Resp
 Result<void> saga_run(Invocation& call) {
     const ByteView id = call.words[2];
     const wire::RespArguments move = call.words.subspan(3);
-    // Both keys are brought in together.
+    // The error is checked later, so that both keys are loaded together.
     const auto steps = call.keys.type_of(model::hidden_key(Hidden::kRunningSaga, id));
     std::optional<Saga> saga = TRY(stored_saga(call.keys, id));
     if (TRY(steps) != crdt::Type::kNone && (!saga || saga->has_ended())) {
@@ -288,7 +291,7 @@ Result<void> saga_show(Invocation& call) {
     return {};
 }
 
-// RESP3 spells null in another way.
+// Converts a stored RESP2 reply to the client's version, since RESP3 encodes null differently.
 void say_kept_reply(const wire::RespValue& value, wire::RespWriter& out) {
     using Kind = wire::RespValue::Kind;
     if (value.kind == Kind::kNull) {
@@ -349,7 +352,7 @@ Op saga_move::begin(ByteView id, ByteView digest, ByteView user, std::vector<Sag
 }
 
 Op saga_move::look(ByteView id) {
-    return advance(id, {});  // No saga has changed at 0.
+    return advance(id, {});  // No saga has the stamp 0, so this move never applies.
 }
 
 Op saga_move::advance(ByteView id, const Saga& seen, ByteView rights) {

@@ -26,7 +26,7 @@ struct Saga {
     std::uint64_t steps = 0;
     std::uint64_t position = 0;  // The steps before it have run, and are not compensated.
     Hlc changed;
-    bool needs_room = false;  // Whether its next command does.
+    bool needs_room = false;  // Whether its next command may need more memory.
     Bytes digest;             // Of the steps, as the client has sent them.
     Bytes user;               // The user that has begun it. Only this user sees the replies.
     Bytes step_error;
@@ -73,8 +73,9 @@ struct SagaAnswer {
 // Reads the answer to a move. kNotFound: there is no such saga.
 Result<SagaAnswer> saga_answer_in(const model::OpReply& reply);
 
-// Whether a request has failed because a step of a saga has answered with an error. The saga is
-// compensated for that, so the error must come from a state that has existed.
+// Whether a request has failed because a saga's step has answered with an error. Such an error
+// starts the compensation, so the caller must make sure that it comes from a state that really
+// existed, not from an inconsistent read.
 bool is_failed_step(const Error& error);
 
 struct SagaReader {

@@ -7,8 +7,9 @@ namespace distkv::commands {
 
 // Returns the operation that leases `count` more numbers. It answers the last of them, in RESP.
 model::Op lease_of(ByteView sequence, std::uint64_t count);
-// A lease is a strong write, which a keyspace in one region takes too. Only the partition knows for
-// certain whether it has other regions.
+// Whether the operation is a lease. A lease is a strong write, but must also work in a keyspace
+// with only one region. The partition makes that exception, since only it knows its regions for
+// certain.
 bool is_lease(const model::Op& op);
 
 }  // namespace distkv::commands
