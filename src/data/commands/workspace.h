@@ -74,7 +74,7 @@ struct OpenKey {
     bool changed = false;
     // Before its last notification. Tracked only for the event class `n`.
     bool was_missing = false;
-    Hlc written;               // When a client last changed it.
+    Hlc written;  // When a client last changed it.
     // The deadline of the value that the request builds on; see check_surely_lives().
     std::uint64_t opened_expires_ms = UINT64_MAX;
     bool is_active = false;  // Other regions write it too, so its dead cells stay (active/merge.h).

@@ -57,7 +57,7 @@ struct Verified {
     Verdict verdict = Verdict::kIntact;  // The gravest finding.
     std::string anchored_until;
     std::uint64_t changes = 0;
-    std::uint64_t copies = 0;  // The replicas whose journals were read to the end.
+    std::uint64_t copies = 0;       // The replicas whose journals were read to the end.
     std::vector<Finding> findings;  // The first hundred of each kind.
     std::vector<std::string> notes;
     Fields fields() {

@@ -63,7 +63,8 @@ Json text_json(ByteView bytes) {
                                 : Json(Json::Object{{kBinaryTag, wire::to_base64(bytes)}});
 }
 
-// A map is an object if no key is lost or misread that way.
+// A map becomes a JSON object if its keys are distinct texts that cannot be mistaken for a tag.
+// Otherwise it becomes a list of pairs.
 Json map_json(const std::vector<RespValue>& items) {
     std::set<ByteView> names{kBinaryTag, kPairsTag, kErrorTag};
     bool is_object = true;

@@ -15,7 +15,7 @@ using http::HttpTurn;
 
 namespace {
 
-// An error would save little memory beside such a reply, which may confirm a change.
+// A reply this short is never dropped: that would save little memory, and it may confirm a change.
 constexpr std::size_t kKeptReplyBytes = 512;
 // For all replies of a request together. The largest value fits.
 constexpr wire::RespReplyDecoder::Limits kBatchReplyLimits{
@@ -133,8 +133,9 @@ private:
         return false;
     }
 
-    // The session judges each reply alone, but here they all wait for the last one. Once they have
-    // passed a limit of the user, errors replace further long ones. EXEC does that by itself.
+    // The RESP session applies the user's limits to each reply alone, but here all replies are held
+    // until the last. Once together they exceed a limit, further long ones are replaced by errors.
+    // In an atomic batch EXEC does that itself.
     void keep(wire::RespValue reply) {
         RepliesSize its;
         its.add(reply);
@@ -276,7 +277,8 @@ HttpReply answer_from(const BatchStream& stream, const CommandBatch& batch,
                                                   "the request timed out, or was cut short");
 }
 
-// The session has checked each reply alone. As there, what a write returns is never dropped.
+// Applies the user's limits to the whole answer. As over RESP, the reply to a write is never
+// dropped.
 HttpReply within_limits(HttpReply reply, service::Login& login, bool only_reads) {
     if (only_reads && reply.body.size() > login.reply_bytes_max()) {
         return http::http_problem(http::Problem::kReplyTooLong,
@@ -326,7 +328,8 @@ Task<HttpReply> run_batch(resp::RespService& service, const HttpTurn& turn,
     if (!request) {
         co_return http::http_problem(request.error(), false);
     }
-    // The request has counted as one command. The others run at once, and later requests pay.
+    // The request itself was charged as one command. The others are charged now but do not wait;
+    // later requests wait for them.
     if (const std::size_t commands = request->batch.commands.size(); commands > 1) {
         if (auto refusal =
                 co_await turn.caller->check_rate(commands - 1, std::chrono::seconds(1))) {
@@ -347,7 +350,8 @@ Task<HttpReply> run_batch(resp::RespService& service, const HttpTurn& turn,
     set_up_client(client, *request, context);
     client.outer = &outer;
     if (run.open != nullptr) {
-        client.open = std::move(*run.open);  // Only now: a login fails an open transaction.
+        // This must follow log_in(), which fails any open transaction.
+        client.open = std::move(*run.open);
     }
     co_await run_session(service, session, outer, *turn.caller, request->may_block);
     if (run.open != nullptr) {

@@ -179,8 +179,9 @@ Task<http::OrProblem<HttpReply>> HttpTransactions::resume(const HttpTurn& turn, 
 Task<HttpReply> HttpTransactions::run(const HttpTurn& turn, http::HttpContext& context, Use& use,
                                       BatchRun batch) {
     Open& open = use.open();
-    // The commit accepts a key that is older than what was read. So only the transaction's own
-    // session shows that a failover has taken that away; the client's token may say anything.
+    // The transaction's own session is joined with the client's token. A commit accepts a key that
+    // is older than what was read, so only that session reveals that a failover has lost the
+    // version read, and the client cannot be trusted to send the right token.
     *context.session = service_.cluster().losses().join(open.session, *context.session);
     context.seen = context.session->seen;
     batch.open = &open.snapshot;

@@ -58,8 +58,9 @@ Result<geo::Coordinates> place_of(const std::vector<WatchedNode>& nodes, std::st
     return node != nodes.end() ? Result<geo::Coordinates>(node->at) : geo::locate(region);
 }
 
-// Lookups wait for each other, and that of a stopped container may take many seconds. So only this
-// task resolves the name. A node that is ready keeps its address while its name fails.
+// Resolves the node's name periodically. Lookups wait for each other, and that of a stopped
+// container may take many seconds, so no request resolves a name itself. A node that is ready keeps
+// its address while its name fails to resolve.
 Task<void> follow_name(World& world, WatchedNode& node) {
     for (;; co_await world.sleep_for(kWatchEvery)) {
         const auto stream =
@@ -88,8 +89,9 @@ Task<Result<admin::HttpCallResult>> call_node(World& world, const WatchedNode& n
                                           time::Budget::starting(world.mono_now(), within),
                                           std::move(hangs_up));
     if (!said) {
-        // kInvalid: the handshake has failed, or the port speaks no HTTP. So no node was asked.
-        // Half an answer says nothing about the outcome.
+        // kInvalid means that the handshake has failed, or that the port does not speak HTTP. No
+        // node has then seen the request, so it is safe to retry. After any other error the outcome
+        // is unknown.
         Errc& code = said.error().code;
         code = code == Errc::kRetry || code == Errc::kInvalid ? Errc::kRetry : Errc::kUnknown;
     }
@@ -226,7 +228,7 @@ private:
             said = co_await ask(*node, request);
             if (said ? said->status != kWrongNodeStatus
                      : said.error().code != Errc::kRetry && writes) {
-                break;  // It may have happened, so no other node may repeat it.
+                break;  // A node has answered, or the write may have happened.
             }
         }
         if (!said) {

@@ -14,7 +14,8 @@ using service::AuditEntry;
 
 namespace {
 
-// A refusal costs about as much as a read, so a client that ignores it must be slowed down too.
+// A 429 is delayed by this much. A refusal costs about as much as a read, so a client that ignores
+// it and retries at once must be slowed down too.
 constexpr Duration kTooManyAnsweredAfter = std::chrono::milliseconds(100);
 
 // Returns what stands for the permission in a user's rules; empty if any user will do.
@@ -62,8 +63,9 @@ ByteView name_of(Permission permission) {
     return kNames[std::to_underlying(permission)];
 }
 
-// A site can make its own name resolve to this node, and the browser then takes our answers for
-// that site's. Only Host gives it away. No site owns an address, or the name localhost.
+// Guards against DNS rebinding. A web site can make its own name resolve to this node, and the
+// browser then lets the site's scripts read our answers. Only the Host header reveals that. IP
+// addresses and localhost are safe, since no site can own them.
 bool HttpCaller::is_own_host(const wire::HttpRequest& head) const {
     const ByteView said = wire::find_field(head.fields, "Host").value_or("");
     const std::string host = commands::lower_case(said.substr(0, said.find(':')));

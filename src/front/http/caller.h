@@ -26,12 +26,12 @@ public:
     [[nodiscard]] service::Login& login() { return login_; }
     [[nodiscard]] bool has_token() const { return has_token_; }
 
-    // Counts requests against the user's maxrequests. Returns the refusal if they come more than
-    // `early_max` before their time.
+    // Charges requests to the user's maxrequests. Returns the refusal if they would have to wait
+    // longer than `early_max`.
     Task<std::optional<HttpReply>> check_rate(std::uint64_t requests, Duration early_max);
 
-    // Judges the request as that Redis command, one of commands::table() or of a node.
-    // Without words it asks only whether the user has anything to do with the keyspace.
+    // Checks the caller's rights as if the request were that Redis command. With no words it checks
+    // only that some rule of the user covers the keyspace.
     std::optional<HttpReply> check_command(ByteView keyspace, wire::RespArguments words);
     // For Permission::kKeyspaceAdmin. nullopt stands for all keyspaces. The same grant must allow
     // that use of all keys, if one is given. An error has the detail for kForbidden.

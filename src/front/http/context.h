@@ -3,7 +3,7 @@
 //     X-Region               where the client is, and so which region answers
 //     X-DistKV-Session       the token of a session: of the last answer, in the next request
 //     Consistency            how recent an answer must be (consistency.h), as ?level= says it
-//     X-DistKV-Certificate   1: the answer says what it is worth, as ?certificate=true
+//     X-DistKV-Certificate   1: the answer says how recent it is, as ?certificate=true
 #pragma once
 
 #include "http/problem.h"
@@ -58,9 +58,9 @@ struct HttpContext : model::Context {
 OrProblem<HttpContext> http_context(service::Service& service, const HttpTurn& turn,
                                     ByteView keyspace, std::initializer_list<ByteView> command);
 
-// Returns the answer if the session must hear of a loss, and counts it as told
-// (model/session_token.h). A query for versions carries no session, so its caller asks again
-// afterwards.
+// If a failover has lost something that the session has seen, returns the answer that reports it,
+// and moves the session past the loss (model/session_token.h). A query for a key's versions carries
+// no session to the partition, so its caller checks again afterwards.
 std::optional<HttpReply> http_loss(service::Service& service, HttpContext& context);
 
 // Returns the answer to a request that the cluster has failed.

@@ -184,7 +184,8 @@ Result<void> read_plain(const Json& json, std::string& value) {
 
 Json type_schema(std::string_view type) {
     Json::Object schema{{"type", type}};
-    if (type == "integer" || type == "number") {  // Else generated clients take 32 bits.
+    // Without a format, generated clients would use 32 bits.
+    if (type == "integer" || type == "number") {
         schema.emplace_back("format", type == "integer" ? "int64" : "double");
     }
     return schema;

@@ -19,7 +19,8 @@
 
 namespace distkv::http {
 
-// What can be done with a value of one type. Only this much is compiled for each type.
+// The operations on a value of one type, with the type erased. Only these few functions are
+// compiled for each type, which keeps the build short.
 struct Shape {
     wire::Json (*write)(const void* value);
     Result<void> (*read)(const wire::Json& json, void* value);

@@ -20,7 +20,7 @@ Problem problem_of(Verdict refusal) {
 
 }  // namespace
 
-// A GET needs no idempotency key, so it may have one.
+// Idempotency-Key is ignored on a GET rather than refused, since repeating a read is harmless.
 std::optional<HttpReply> check_guard_headers(const wire::HttpRequest& head,
                                              const HttpRoute& route) {
     for (const ByteView name : {kFenceHeader, kIdempotencyHeader}) {

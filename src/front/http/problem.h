@@ -73,8 +73,8 @@ HttpReply http_problem(const Error& error, bool writes);
 // For a request that the decoder refuses.
 HttpReply http_problem(const wire::HttpError& error);
 
-// The answer to a request that ends early. TRY makes one of an error, and takes an unknown outcome
-// for that of a read. So a route tells of a failed write itself.
+// The answer to a request that ends early. TRY converts an error to one, and words an unknown
+// outcome as for a read. So a route that writes must report a failed write itself.
 struct HttpRefusal : HttpReply {
     // NOLINTBEGIN(google-explicit-constructor)
     HttpRefusal(HttpReply reply) : HttpReply(std::move(reply)) {}

@@ -57,8 +57,8 @@ struct HttpReply {
     int status = 200;
     std::vector<Field> fields = {};
     Bytes body = {};
-    // If set, the body goes on with what this returns, until it returns nullopt. The request is
-    // gone by then, but not the caller.
+    // If set, the body is streamed: it continues with what this returns, until that is nullopt. The
+    // request is destroyed by then, but the HttpCaller still exists.
     std::function<Task<std::optional<Bytes>>()> more = nullptr;
 };
 

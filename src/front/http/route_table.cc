@@ -100,7 +100,8 @@ Bytes path_of(const HttpTarget& target) {
     return path.size() > kBytesMax ? path.substr(0, kBytesMax) + "..." : path;
 }
 
-// With a misspelt ?ttl= a value would stay for ever, and a misspelt ?keyspace= would mean all.
+// Refuses unknown and repeated parameters. If they were ignored, a misspelt ?ttl= would keep a
+// value for ever, and a misspelt ?keyspace= would mean all keyspaces.
 Result<void> check_query(const HttpRoute& route, const HttpTarget& target) {
     for (const HttpTarget::Parameter& each : target.query) {
         if (!route.has_parameter(Field::Kind::kQuery, each.name)) {

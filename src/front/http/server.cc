@@ -49,7 +49,7 @@ HttpServer::HttpServer(service::Service& service, service::Server::Options optio
 void append_http_reply(Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
                        WallTime now, wire::HttpStreamWriter* stream) {
     const Bytes date = http_date(now);
-    // A cache may keep an answer, but has to ask whether it still holds.
+    // A cache may keep an answer, but must revalidate it before each use.
     std::vector<wire::HttpField> fields = {{"Date", date}, {"Cache-Control", "no-cache"}};
     for (const HttpReply::Field& field : reply.fields) {
         fields.push_back({field.name, field.value});

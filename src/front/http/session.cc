@@ -26,7 +26,8 @@ std::optional<service::TraceParent> parent_of(const service::Service& service,
     return header ? service::parse_traceparent(*header) : std::nullopt;
 }
 
-// A JSON answer is an object on one line. Any other body gives way.
+// Adds the member "explanation" to a JSON answer, which is an object on one line. Any other body is
+// replaced.
 void add_explanation(HttpReply& reply, const wire::Json& explanation) {
     const auto type = std::ranges::find(reply.fields, "Content-Type", &HttpReply::Field::name);
     if (type != reply.fields.end() && type->value.ends_with("json")) {
@@ -43,7 +44,7 @@ void add_explanation(HttpReply& reply, const wire::Json& explanation) {
     reply.body += "\"explanation\":" + explanation.line() + "}\n";
 }
 
-// A missing key is an answer like any other.
+// Returns the error to record for a reply. A missing key does not count as one.
 std::optional<std::string> error_in(const HttpReply& reply) {
     if (reply.status < 400 || reply.status == 404) {
         return std::nullopt;
@@ -82,7 +83,8 @@ Task<HttpReply> answer_recorded(service::Service& service, HttpTurn turn, const 
 
 // ---- The head of a request
 
-// Only a very long key makes a head that counts. Over a hundred of the longest fit.
+// The memory for requests whose user is not known yet. Only a head with a very long key counts, and
+// more than a hundred of the longest fit.
 constexpr service::UncheckedBytes::Budget kUnfinishedHeads{
     .name = "unfinished requests",
     .free_bytes = base::limits::kRespStrangerBytesMax,
@@ -175,8 +177,9 @@ Task<void> HttpSession::run() {
     co_await service::send_away(service_.world(), stream_);
 }
 
-// Frees what the answered requests have left, and counts the next one unless its user does. Returns
-// false, with an error among the answers, if there is no room for it.
+// Frees the buffers of answered requests, and charges the unfinished one to the shared budget,
+// unless its user is charged for it. Returns false, with an error among the answers, if there is no
+// room for it.
 bool HttpSession::keep_unfinished() {
     decoder_.shrink();
     if (!awaits_body_) {
@@ -272,7 +275,8 @@ Task<bool> HttpSession::answer(const HttpRequest& request) {
         (login && (!login.is_valid() || login.rights_version() != rights_version_))) {
         reply = co_await judge(request);
     }
-    // Only now, with the body read, can the connection outlive a refusal.
+    // The rate is checked only now, when the body has been read, so that the connection can stay
+    // open after a refusal.
     if (!reply && login && login.user().limits.requests_per_s != 0 &&
         route_->permission != Permission::kAnyone && route_->permission != Permission::kNode) {
         reply = co_await caller_.check_rate(1, Duration::zero());
@@ -308,7 +312,8 @@ Task<bool> HttpSession::answer(const HttpRequest& request) {
     co_return manner.keep_alive;
 }
 
-// It ends if the user's rights change, so the client's next request is judged by the new ones.
+// Sends a streamed body. The stream ends if the user's rights change, so that the client must ask
+// again under the new ones.
 Task<void> HttpSession::stream(HttpReply reply, HttpManner manner) {
     ++service_.http_counters().answers[reply.status];
     manner.keep_alive = false;

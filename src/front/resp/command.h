@@ -36,7 +36,7 @@ namespace flag = commands::flag;
 using How = std::variant<Container, MakePlan, commands::Run, PlanHere, AnswerNow, AnswerLater>;
 struct Command : commands::Row<How> {
     bool has_secrets = false;  // Its arguments stay out of the slow log.
-    bool is_act = false;  // Running it is recorded in the audit log.
+    bool is_act = false;       // Running it is recorded in the audit log.
 };
 
 // Whether it becomes operations on keys: see make_plan().

@@ -140,7 +140,7 @@ struct Tracked {
     std::vector<Bytes> prefixes;
     Opt opt = Opt::kNo;
     bool opts_next = false;  // CLIENT CACHING was the last command.
-    bool is_opted = false;  // CLIENT CACHING applies to the present command or transaction.
+    bool is_opted = false;   // CLIENT CACHING applies to the present command or transaction.
     bool skips_own = false;
     std::string own_name;  // With NOLOOP, its writes carry this name so they can be recognised.
 
@@ -179,10 +179,10 @@ struct Connection {
     // The login and the rights. Only the functions of rights.h change these members.
     std::string certified_name;  // See world::Stream.
     std::vector<std::string> certified_keys;
-    service::Login login;  // Empty for a *stranger*, a client that has not logged in.
+    service::Login login;              // Empty for a *stranger*, a client that has not logged in.
     bool needs_login = false;          // See note_refused_login().
     std::string own_keyspace;          // That of its user when it logged in, if any.
-    commands::Permit permit;  // The rights of its user in its keyspace.
+    commands::Permit permit;           // The rights of its user in its keyspace.
     std::uint64_t rights_version = 0;  // The version of the user's rights that `permit` reflects.
     bool changes_users = false;        // It waits for its own ACL SETUSER or DELUSER.
     const Turn* blocked_in = nullptr;  // Valid while it has a waiter (waiters.h).
@@ -233,7 +233,7 @@ struct Connection {
 
     // Its next reply waits until the other reactors have caught up.
     bool has_told_reactors = false;
-    bool closing = false;            // Close after the reply to this command.
+    bool closing = false;  // Close after the reply to this command.
 
     void push(ByteView encoded) {
         if (pushes.size() > kPushesBytesMax) {

@@ -1,7 +1,7 @@
-// Who has logged in at this node, who was refused, and who has asked for an administrative act.
-// The latest entries of each kind stay in memory, so a flood of one kind pushes out no other.
-// Within a kind, the user with the most entries loses its oldest.
-// node/access/audit_file.h writes them to the disk.
+// The audit log of this node: logins, refusals and administrative acts. The latest entries of each
+// kind stay in memory, so a flood of one kind pushes out no other. When a kind is full, the user
+// with the most entries loses its oldest, so one user cannot erase the traces of another.
+// node/access/audit_file.h writes the entries to the disk.
 #pragma once
 
 #include "world/counterparts.h"
@@ -19,7 +19,7 @@ struct AuditEntry {
     // A login: how. A refusal: the reason, as ACL LOG has it. An act: the command or the route.
     std::string what;
     std::string object;    // What was refused, or the arguments of the act. Never a secret.
-    bool is_step = false;  // The act takes many requests, and each of them notes it.
+    bool is_step = false;  // The act takes many requests, and each of them is recorded.
 
     // The log fills in the rest.
     std::uint64_t id = 0;
@@ -52,8 +52,9 @@ public:
     [[nodiscard]] std::uint64_t total(AuditEntry::Kind kind) const { return totals_.at(kind); }
     void forget_refusals() { latest_[AuditEntry::kRefusal].clear(); }
 
-    // Gets each new entry, and an entry again when its count reaches 10, 100, and so on. Strangers
-    // can cause refusals, so a flood of those is thinned out; `left_out` counts what came between.
+    // Stores entries durably. It gets each new entry, and gets it again when its count reaches 10,
+    // 100, and so on. Clients without a login can cause refusals, so a flood of those is
+    // rate-limited; `left_out` counts the entries skipped since the last call.
     std::function<void(const AuditEntry& entry, std::uint64_t left_out)> keep = nullptr;
     // Entries that `keep` has got, and that will never reach the journal of the system or syslog.
     std::uint64_t not_forwarded = 0;

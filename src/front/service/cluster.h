@@ -67,7 +67,7 @@ struct Keyspace {
     std::string name;
     model::Level level = model::Level::kStrong;  // For reads that name no level.
     model::OnPartition on_partition = model::OnPartition::kConsistent;
-    bool is_view = false;  // Then a rebuild gives the name to another id.
+    bool is_view = false;  // A view keeps its name through a rebuild, but gets a new id.
 };
 
 // A scan of the keys of a keyspace. Every key that exists from the beginning to the end of the scan
@@ -88,8 +88,8 @@ struct ScannedKey {
 struct ScanPage {
     std::uint64_t next = 0;  // Where the next page begins; 0: there is none.
     std::vector<ScannedKey> keys;
-    Hlc at;                            // It shows nothing that was written later.
-    std::vector<Bytes> left_out = {};  // The prefixes of such children.
+    Hlc at;                            // The page shows no write after this stamp.
+    std::vector<Bytes> left_out = {};  // The prefixes of children skipped by `may_leave_out`.
 };
 
 // What a feed must know of its keyspace.
@@ -230,7 +230,8 @@ public:
 
     // The slots of each partition; none if there is no such keyspace.
     virtual std::vector<model::SlotRange> partitions(KeyspaceId keyspace) = 0;
-    // If these slots were one partition, and it has split: the last write that both halves have.
+    // If these slots were one partition that has since split, returns the last write before the
+    // split.
     virtual std::optional<Hlc> split_at(KeyspaceId /*keyspace*/, model::SlotRange /*slots*/) {
         return std::nullopt;
     }
@@ -286,7 +287,8 @@ public:
     virtual Task<Result<void>> change_settings(std::vector<model::SettingChange> changes,
                                                time::Budget budget) = 0;
 
-    // Waits for a stamp that this reactor has never made. Returns it with the node and its start.
+    // Waits for a stamp that this reactor has never made. Returns it with the ids of the node and
+    // of its present start.
     virtual Task<Result<model::ProposalId>> new_id() = 0;
 
     // Returns the cluster's id; 0 while this node does not know it.

@@ -30,7 +30,8 @@ Task<Result<void>> ConflictSearch::add_region(Cluster& cluster, model::Context c
         for (commands::Conflict& row : page.rows) {
             std::string id = row.id();
             const auto known = found.find(id);
-            // A loser may meet different winners in different regions. The latest says the most.
+            // A loser may have met different winners in different regions. The latest winner is
+            // kept.
             if ((!is_of_one || id == from) && is_wanted(row) &&
                 (known == found.end() || known->second.winner.dot < row.winner.dot)) {
                 found[std::move(id)] = std::move(row);

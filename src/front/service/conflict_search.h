@@ -11,7 +11,7 @@ struct Divergence {
     commands::Conflict last;
     Hlc first = time::kHlcMax;
     std::uint64_t losers = 0;
-    std::set<model::RegionId> regions = {};  // That have written.
+    std::set<model::RegionId> regions = {};  // The regions that made the conflicting writes.
 };
 
 struct ConflictSearch {

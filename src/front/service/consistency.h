@@ -24,7 +24,8 @@ struct Consistency {
     std::optional<model::WriteLevel> write_level;
     std::optional<model::OnPartition> on_partition = {};
     std::uint64_t versions_max = 0;  // For kBounded, instead of the age.
-    bool has_token = false;  // The client has brought a session. That matters if it names no level.
+    // The client has brought a session token, which matters if it names no level.
+    bool has_token = false;
 
     [[nodiscard]] model::Level level_in(model::Level of_keyspace) const {
         return level       ? *level
@@ -32,8 +33,9 @@ struct Consistency {
                            : of_keyspace;
     }
 
-    // A user's level counts as if the client had named it. So a keyspace that cannot give it
-    // refuses the request, also one that would otherwise answer from a stale replica (ap).
+    // Fills in the user's level, which counts as if the client had named it. So a keyspace that
+    // cannot provide that level refuses the request, even one that would otherwise answer from a
+    // stale replica (ap).
     [[nodiscard]] Consistency or_level_of(const access::User& user) const {
         Consistency all = *this;
         if (!level && user.level) {

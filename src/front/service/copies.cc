@@ -29,7 +29,7 @@ void fields(auto& f, base::Like<NamedKeys> auto& named) {
 
 namespace {
 
-// Their sizes are not known, so few are read together.
+// Keys may be large, and their sizes are not known in advance, so few are read at once.
 constexpr std::size_t kNamedAtOnce = 32;
 constexpr std::size_t kNamedPageBytes = std::size_t{1} << 20;
 constexpr std::uint8_t kTypeOfNote = 1;  // A string.
@@ -136,8 +136,8 @@ Task<Result<void>> send_joint(World& world, Cluster& cluster, model::Context con
     co_return co_await run_fills(cluster, context, std::move(ops));
 }
 
-// A part does not wait for the answer to the one before, so the leader works while its disks sync.
-// One that overtakes another finds a gap and does nothing. It is sent again in its turn.
+// Sends all parts without waiting for answers, so that the leader works while its disks sync. A
+// part that overtakes an earlier one finds a gap before it and does nothing; it is then sent again.
 Task<Result<void>> send_queue(World& world, Cluster& cluster, model::Context context,
                               StepQueue& queue) {
     std::vector<Result<void>> sent(queue.parts.size());
@@ -162,7 +162,7 @@ Task<Result<void>> send_queue(World& world, Cluster& cluster, model::Context con
     co_return Result<void>();
 }
 
-// Sends each queue that has something to say, side by side.
+// Sends all queues that have steps or an advanced position, concurrently.
 Task<Result<void>> send_queues(World& world, Cluster& cluster, model::Context context,
                                std::vector<StepQueue>& queues) {
     Result<void> outcome;
@@ -272,9 +272,10 @@ Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster, KeyspaceI
     return all;
 }
 
-// A step with keys of several partitions needs a transaction, and its place in each of them. So all
-// steps of those partitions run in their order, many in one transaction. A node of release 1.0
-// takes only one part in a request, so below level 2 such a step runs alone.
+// A step with keys in several partitions needs a transaction, and must keep its place among the
+// steps of each. So all steps of those partitions run in their order, many in one transaction. A
+// node of release 1.0 accepts only one part in a request, so below feature level 2 such a step runs
+// alone.
 Task<Result<void>> fill(World& world, Cluster& cluster, model::Context context, Fill batch) {
     context.passes_closed = true;
     std::vector<StepQueue> queues;

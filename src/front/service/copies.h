@@ -16,7 +16,8 @@ inline constexpr std::size_t kCopyBytesMax = std::size_t{40} << 20;
 struct CopyPage {
     std::vector<model::Change> changes;  // Those of the scan have kSnapshotEvent or kOmittedEvent.
     std::string cursor;                  // Where the next page begins.
-    // No change at or below it follows. It is unset until all that the scan has seen is passed.
+    // No later page has a change at or below this stamp. Unset until the feed has passed every
+    // write that the scan has seen.
     std::optional<Hlc> mark = {};
     std::uint64_t scanned_slots = 0;  // model::kSlots once the scan has ended.
     bool has_journal = false;         // Else the copy ends with the scan, and has no mark.
@@ -40,14 +41,16 @@ struct NamedKeys {
 };
 inline constexpr std::size_t kNamedKeysMax = 512;
 
-// Returns a change for each of the first keys, and at least one. Its type is 0 if the key is
-// missing. If the page has a cursor, the last of them goes on there. `now` is after the reads.
-// Without keys, `now` is not before any partition's newest stamp, even if that is ahead of the
-// clock.
+// Reads the named keys in order until the page is full, and returns at least one change. A missing
+// key gives a change of type 0. If the page has a cursor, its last key continues there.
+//
+// The page's `now` is later than the reads. With no keys it is at least the newest stamp of every
+// partition, even one that is ahead of this node's clock.
 Task<Result<CopyPage>> read_named(Cluster& cluster, model::Context context, NamedKeys named);
 
-// A *note* is a text that an import leaves in its keyspace. No client sees it, and no backup
-// has it. It goes when the keyspace is emptied, and can be written only while a fill can.
+// A *note* is a text that an import stores in its keyspace. Clients do not see it, and backups do
+// not copy it. It can be written only while the keyspace accepts fills, and is removed when the
+// keyspace is emptied.
 Bytes key_of_note(ByteView name);
 Task<Result<void>> put_note(Cluster& cluster, model::Context context, Bytes name, Bytes text);
 

@@ -7,7 +7,8 @@ namespace distkv::service {
 
 namespace {
 
-constexpr Duration kLinger = 10s;  // Clients that block come back soon.
+// An unwanted loop runs this much longer, since clients that block usually come back soon.
+constexpr Duration kLinger = 10s;
 constexpr Duration kListenAgainAfter = 50ms;
 constexpr Duration kChangesUnheardMax = 3s;
 constexpr Duration kMessagesUnheardMax = 15s;  // Partitions keep messages no longer.
@@ -37,7 +38,7 @@ const EventWatch::Partition* EventWatch::loop_of(Source source, SlotId slot) con
     return runs ? &found->second : nullptr;
 }
 
-// A loop from before a split still stands for both halves.
+// Starts a loop unless one covers the slots already. A loop from before a split covers both halves.
 void EventWatch::start(Source source, model::SlotRange slots) {
     const Partition* const running = loop_of(source, slots.from);
     slots = running != nullptr ? running->slots : slots;
@@ -49,10 +50,10 @@ void EventWatch::start(Source source, model::SlotRange slots) {
     }
 }
 
-// Both halves of a split have the earlier events of the whole, and do not know whose they were. So
-// the loop hears all of those from the lower half, and the upper half's loop begins after them.
-// Returns false while the loop has more slots than its partition, because it has not heard them
-// yet.
+// Divides a loop whose partition has split. Both halves have all events from before the split, and
+// cannot tell whose keys they concern. So this loop takes them all from the lower half, and the new
+// loop for the upper half begins after them. Returns false while those events are still
+// outstanding.
 bool EventWatch::follow_splits(Source source, Partition& partition, bool has_heard_all) {
     while (const auto split_at = cluster_.topology().split_at(source.member, partition.slots)) {
         const bool has_begun = partition.heard != Hlc{};
@@ -150,7 +151,8 @@ Duration EventWatch::age(Source source) {
     return covered.value == model::kSlots ? oldest : consistency::kAnyAge;
 }
 
-// A transaction is acknowledged while its intents are open, and their events come later.
+// A transaction is acknowledged while its intents are still open, and their events come later. So a
+// report counts as complete only when the transactions up to its stamp have finished.
 void EventWatch::Partition::take(const model::Coverage& coverage, MonoTime sent_at) {
     const Heard now{sent_at - std::chrono::microseconds(coverage.age_us), coverage.newest};
     if (now.stamp <= coverage.finished || MUTANT(listener_ignores_intents)) {
@@ -221,11 +223,13 @@ Task<void> EventWatch::run(Source source, Partition& partition) {
             continue;
         }
         answered_at = world_.mono_now();
-        // A home on an old disk may end before its split.
+        // A home on an old copy of its disk may lack events from before its split, which then never
+        // come.
         const bool has_heard_all = is_behind_split && page->is_from_home && page->coverage;
         follow_splits(source, partition);
         const bool begins = std::exchange(partition.heard, page->until) == Hlc{};
-        // A branch that was not listened to may have shown writes that it has taken back since.
+        // Another branch may have shown the client writes that it has since taken back. So a change
+        // of the home counts as a gap.
         const bool has_moved = epoch != page->epoch || (was_at_home && !page->is_from_home);
         if (is_changes && epoch < page->epoch && page->coverage) {
             // The last changes may be lost, and the new home may stamp below them.
@@ -251,14 +255,15 @@ Task<void> EventWatch::run(Source source, Partition& partition) {
     passed_on_.wake_all();
 }
 
-// A message waits for the previous one of its connection. A failover may have lost that one, so
-// after a while the wait counts as a gap.
+// Hands the events to the listener. A message waits for the previous one of its publisher. A
+// failover may have lost that one, so after a timeout the wait is reported as a gap.
 Task<void> EventWatch::pass_on(Source source, Partition& partition, const model::EventPage& page) {
     const MonoTime due = world_.mono_now() + kMessagesUnheardMax;
     bool has_gap = false;
     for (const model::Event& event : page.events) {
-        // The events before this one include all with a lower stamp. So of two partitions that wait
-        // for each other, one can always go on.
+        // All events with a lower stamp than the awaited message have been passed on. Recording
+        // that prevents a deadlock: of two partitions that wait for each other, one can always go
+        // on.
         if (event.previous.at > partition.passed_on) {
             partition.passed_on = event.previous.at;
             follow_splits(source, partition);  // The previous message may be the upper half's.
@@ -277,7 +282,8 @@ Task<void> EventWatch::pass_on(Source source, Partition& partition, const model:
     passed_on_.wake_all();
 }
 
-// A loop that has not begun owes nothing: it will begin with what happens after its first answer.
+// Whether a loop has yet to deliver that message. One that has not begun never will, since it
+// starts with what happens after its first answer.
 bool EventWatch::is_owed(Source source, model::MessagePlace message) const {
     const Partition* const loop = loop_of(source, message.slot);
     return loop != nullptr && loop->heard != Hlc{} && loop->passed_on < message.at;

@@ -22,10 +22,10 @@ public:
         Listener& operator=(const Listener&) = delete;
 
         [[nodiscard]] virtual bool wants(KeyspaceId keyspace) const = 0;
-        // Events come once, in the order of their partition's log. A message also comes after the
-        // previous one of its connection.
+        // Each event comes once, in the order of its partition's log. A message also comes after
+        // the previous message of its publisher, even if that went through another partition.
         virtual void hear(KeyspaceId keyspace, const model::Event& event) = 0;
-        // Follows the events that a partition has sent together, such as those of one command.
+        // Called after the events that a partition has sent together, such as those of one command.
         virtual void end_page() {}
         // Events of these slots may be missing, or the partition has not answered for long. For
         // changes it is also called when a loop begins, the home changes, or a loop leaves it.
@@ -45,8 +45,9 @@ public:
     // Makes a read of that slot show every change that was heard so far.
     void catch_up(model::Context& context, SlotId slot) const;
 
-    // The listener has heard of each write that was acknowledged this long ago. kAnyAge: not
-    // known. For a while after this call, the loops ask more often.
+    // Returns an age such that the listener has heard of every write acknowledged at least that
+    // long ago, or kAnyAge if none is known. For a while after this call the loops ask more often,
+    // to keep the age low.
     Duration age(KeyspaceId keyspace);
 
 private:
@@ -61,7 +62,7 @@ private:
         MonoTime asked_at;
         MonoTime eager_until{};
         std::optional<Heard> complete = {};
-        // It holds once the intents up to its stamp are gone.
+        // Becomes `complete` once the transactions up to its stamp have finished.
         std::optional<Heard> unfinished = {};
 
         void take(const model::Coverage& coverage, MonoTime sent_at);

@@ -16,14 +16,15 @@ using model::JournalQuery;
 
 namespace {
 
-// A page costs as much as twenty changes, so the first should rather be too large.
+// The first page is sized for entries this large. It errs on the large side, since asking for
+// another page costs as much as twenty changes.
 constexpr std::size_t kUsualEntryBytes = 256;
 constexpr std::size_t kFeedPageBytesMin = 1024;
 constexpr std::size_t kFeedBatchBytesMax = std::size_t{2} << 20;  // One more step may follow.
 constexpr std::size_t kFeedWorkMax = 20'000;                      // Changes that one call looks at.
 constexpr std::size_t kWorkOfAPage = 16;
-// Each step of a scan may cross an ocean. A consumer whose timeout ends before the batch is full
-// would ask for the same keys for ever, so it gets what there is after this time.
+// A scan returns what it has after this time. Each of its steps may cross an ocean, and a consumer
+// whose timeout ends before the batch is full would otherwise ask for the same keys for ever.
 constexpr Duration kScanAnswersAfter = 1s;
 
 FeedLoss loss_after(const FeedCursor& cursor, const model::Losses& losses, ByteView keyspace) {
@@ -38,15 +39,16 @@ FeedLoss loss_after(const FeedCursor& cursor, const model::Losses& losses, ByteV
             continue;
         }
         all.spoils_scan = all.spoils_scan || one.kept_until < cursor.scanned_until;
-        if (!one.only_quorum) {  // The safe time passes no write that the standbys lack.
+        if (!one.only_quorum) {  // A feed has shown only writes that the standbys had.
             all.kept_until = std::min(all.kept_until, one.kept_until);
         }
     }
     return all;
 }
 
-// Only the text before the first special character of a pattern can rule out a prefix. A reader who
-// may not see a child's keys does not learn its name or its prefix either.
+// Refuses a feed whose pattern may match keys of a child keyspace, because the parent's journal
+// lacks them. Only the text before a pattern's first special character can rule out a prefix. The
+// error does not name a child whose keys the reader may not see.
 Result<void> check_wants_no_child(const Journal& journal, const Feed::Options& options) {
     const ByteView pattern = options.pattern;
     const ByteView fixed = pattern.substr(0, pattern.find_first_of("*?[\\"));
@@ -86,7 +88,8 @@ bool Feed::Batch::is_full() const {
     return items.size() >= count || bytes >= kFeedBatchBytesMax || work >= kFeedWorkMax;
 }
 
-// The rest of a reply is for its encoding. A batch takes its first change whatever the size.
+// Changes may fill half of the reply's limit; the rest is left for their encoding. The first change
+// is always taken, so that the feed makes progress.
 bool Feed::Batch::ends_before(std::size_t change_bytes) {
     if (reply_bytes_max != 0 && !items.empty() && bytes + change_bytes > reply_bytes_max / 2) {
         count = items.size();
@@ -108,7 +111,8 @@ Task<Result<void>> Feed::open(ByteView from) {
     cursor_ = {.cluster = cluster_.id(), .keyspace = journal.keyspace, .has_journal = false};
     static_cast<void>(list_sources());
     CHECK(!sources_.empty());
-    cursor_.checked = CO_TRY(unchecked_loss()).revision;  // It has seen nothing that is lost.
+    // A new cursor has seen nothing that is lost.
+    cursor_.checked = CO_TRY(unchecked_loss()).revision;
     cursor_.has_journal = true;
     choose_region(journal);
     if (const auto given = FeedCursor::parse(from)) {
@@ -134,8 +138,9 @@ Task<Result<void>> Feed::open(ByteView from) {
     co_return Result<void>();
 }
 
-// Returns whether the partitions have changed. The pages that have just come may then be of a lower
-// half alone, and must not be used. Nothing else is lost, because a cursor names no partition.
+// Updates the list of partitions, and returns whether it has changed. After a split, pages that
+// have just arrived may cover only the lower half, and the caller must discard them. The cursor
+// stays valid, since it names no partition.
 bool Feed::list_sources() {
     std::vector<model::SlotRange> now = cluster_.topology().partitions(cursor_.keyspace);
     std::erase_if(now, [this](model::SlotRange slots) {
@@ -153,7 +158,8 @@ bool Feed::list_sources() {
     return true;
 }
 
-// Only the safe time is below all writes that are still to come. It must pass those that were made.
+// Returns the stamp at which a feed "from now" begins. Only a safe time is certain to be below all
+// future writes. This waits until it has also passed all writes made so far.
 Task<Result<Hlc>> Feed::find_now() {
     std::optional<Hlc> newest;
     for (const auto due = world_.mono_now() + kFeedStepTimeout; world_.mono_now() < due;
@@ -212,8 +218,9 @@ void Feed::rewind() {
 
 // ---- Losses
 
-// A replica refuses a query if it and this node know different homes. So a page rests on no loss
-// that is not known here when it arrives.
+// Returns the losses that the cursor has not been checked against. A replica refuses a query if it
+// and this node disagree about the home. So by the time a page arrives, this node knows of every
+// loss that the page reflects.
 Result<FeedLoss> Feed::unchecked_loss() {
     const Journal journal = TRY(cluster_.topology().journal_of(options_.context.keyspace));
     if (cursor_.has_journal || !options_.is_copy) {
@@ -241,7 +248,8 @@ Result<FeedLoss> Feed::unchecked_loss() {
     } else if (has_lost_trail_) {
         loss.ends_journal = "the region that the feed follows has lost or replaced its data";
     } else if (loss.drops_region && options_.is_copy && !journal.regions.empty()) {
-        // That region's escrow rights are frozen from then on, and no change says so.
+        // That region's escrow rights are now frozen, but no change says so, so the copy must start
+        // anew.
         loss.ends_journal = "another region has left the keyspace";
     }
     return loss;
@@ -288,7 +296,8 @@ Result<void> Feed::take(FeedLoss loss) {
 
 // ---- Merging
 
-// Nothing is handed out that a later loss of the region's data could take back unnoticed.
+// The second trail is checked before the items are returned. So the consumer gets nothing that the
+// region could later lose without the cursor noticing.
 Task<Result<std::vector<Feed::Item>>> Feed::next(std::size_t count, Duration patience) {
     CHECK(count > 0);
     const FeedCursor before = cursor_;
@@ -308,7 +317,8 @@ Task<Result<std::vector<Feed::Item>>> Feed::next(std::size_t count, Duration pat
     co_return items;
 }
 
-// The cursor has passed the items of a batch, so an error must not replace them. It comes again.
+// If an error occurs after some items were gathered, they are returned instead, since the cursor
+// has already passed them. The next call meets the error again.
 Task<Result<std::vector<Feed::Item>>> Feed::gather(std::size_t count, Duration patience) {
     const MonoTime due = world_.mono_now() + patience;
     const MonoTime scan_due = world_.mono_now() + kScanAnswersAfter;
@@ -343,7 +353,8 @@ Task<Result<std::vector<Feed::Item>>> Feed::gather(std::size_t count, Duration p
     co_return std::move(batch.items);
 }
 
-// A round asks each partition until it has reached its safe time. Returns whether it has ended.
+// Merges what has arrived. A *round* reads each partition up to its safe time. Returns whether this
+// round has ended.
 bool Feed::merge_round(Batch& batch, bool is_new_round) {
     for (Source& source : sources_) {
         source.is_at_end = source.is_at_end && !is_new_round;
@@ -393,8 +404,9 @@ void Feed::merge(Batch& batch) {
     }
 }
 
-// Pages begin small, because a call uses few changes of each partition. Only the partition that
-// holds all others back may bring a change of any size, so the memory of a feed stays bounded.
+// Asks for more pages. They begin small, because a call may use few changes of each partition. Only
+// the partition that holds all others back may return a change of any size, which bounds the feed's
+// memory.
 Task<Result<void>> Feed::fill(Batch& batch) {
     const Source* const last = &*std::ranges::min_element(sources_, {}, &Source::until);
     CHECK(last->waiting.empty());
@@ -409,7 +421,8 @@ Task<Result<void>> Feed::fill(Batch& batch) {
                                                          model::kJournalPageBytesMax);
             asked.push_back(&source);
             queries.push_back(query_for(source));
-            // The consumer may leave with this batch, so pages shrink as it fills.
+            // Pages shrink as the batch fills, since the consumer may never ask for what is left
+            // over.
             queries.back().bytes_max =
                 std::max(kFeedPageBytesMin,
                          source.bytes_max - (source.bytes_max * batch.items.size() / batch.count));
@@ -450,7 +463,7 @@ void Feed::take(Source& source, JournalPage page) {
 }
 
 JournalQuery Feed::query_for(const Source& source) const {
-    // A session that has seen nothing would be asked for no epoch.
+    // `seen` is not zero, because the epoch is checked only for a session that has seen something.
     return {.context = {.keyspace = cursor_.keyspace,
                         .level = model::Level::kPrefix,
                         .seen = Hlc{1},

@@ -34,7 +34,7 @@ struct FeedScan {
 std::optional<Bytes> from_hex(ByteView text);
 
 struct FeedCursor {
-    // It names no partition, so it holds however the slots are divided.
+    // A position names no partition, so it stays valid when partitions split.
     struct Position {
         Hlc at;
         SlotId slot = {};
@@ -44,17 +44,20 @@ struct FeedCursor {
         static Position after(Hlc mark) { return {{std::max(mark.word, mark.word + 1)}}; }
         auto operator<=>(const Position&) const = default;
     };
-    // An active region may go back to an old disk, or be dropped and added again. No failover
-    // records that, so the cursor itself must show whether the journal is still the one that it has
-    // read. It has the sum of the stamps of each partition's last entry before its position.
+    // A checksum of the journal that a feed has read in an active region. Such a region may go back
+    // to an old disk, or be dropped and added again, and no failover records that. So the cursor
+    // itself must detect that the journal is no longer the same. The trail is the sum, over the
+    // partitions, of the stamp of each one's last entry before the cursor's position.
     struct Trail {
-        model::SlotRange slots;  // Of the feed. Another one asks other partitions.
+        // A feed of other slots asks other partitions, and has another sum.
+        model::SlotRange slots;
         std::uint64_t sum = 0;
 
         bool operator==(const Trail&) const = default;
     };
-    // A snapshot shows writes that lie after the cursor's position, so the trail would not notice
-    // their loss. This is the same sum for the last of them, over all partitions of the keyspace.
+    // A second trail, for the writes that a snapshot has shown beyond the cursor's position. The
+    // first trail would not notice their loss. It is the same sum, taken at the last of those
+    // writes over all partitions of the keyspace.
     struct Ahead {
         Hlc until;
         std::uint64_t sum = 0;
@@ -67,21 +70,22 @@ struct FeedCursor {
     // The consumer has all changes before this. 0: a snapshot has not begun, or has no journal.
     Position next = {};
     std::optional<FeedScan> scan = {};  // Set until a snapshot has read all keys.
-    Hlc scanned_until = {};             // The snapshot, or a backlog, has shown no later write.
-    bool has_journal = true;            // Only a copy can do without.
-    model::RegionId region = {};        // Not 0 if it follows that region of an active keyspace.
+    Hlc scanned_until = {};           // The latest write that the snapshot or a backlog has shown.
+    bool has_journal = true;          // Only a copy can do without.
+    model::RegionId region = {};      // Not 0 if it follows that region of an active keyspace.
     std::optional<Trail> trail = {};  // Only with a region, and once all partitions have answered.
     std::optional<Ahead> ahead = {};  // Only with a region, and until the position has passed it.
 
     [[nodiscard]] Hlc passed() const { return {std::max<std::uint64_t>(next.at.word, 1) - 1}; }
     // The stamp that the trail is for. The consumer may have only some of its changes.
     [[nodiscard]] Hlc reached() const { return next.number > 0 ? next.at : passed(); }
-    // No change at or below the mark will follow, and no key is ahead of the changes.
+    // Returns the stamp as of which the consumer has a consistent state: no change at or below it
+    // will follow, and the snapshot has shown no later write.
     [[nodiscard]] std::optional<Hlc> mark() const {
         return scan || !has_journal || passed() < scanned_until ? std::nullopt
                                                                 : std::optional(passed());
     }
-    // The first trail takes over once the position has passed the second.
+    // Sets the second trail, unless the position has passed it, so that the first one covers it.
     void keep_ahead(std::optional<Ahead> second) {
         ahead = second && trail && second->until <= passed() ? std::nullopt : second;
     }
@@ -94,7 +98,7 @@ struct FeedCursor {
     static std::optional<FeedCursor> parse(ByteView text);
 };
 
-// What the failovers that a cursor was not checked against have lost, together.
+// The combined effect of the failovers that a cursor has not been checked against.
 struct FeedLoss {
     std::uint64_t revision = 0;
     Hlc kept_until = time::kHlcMax;
@@ -113,7 +117,7 @@ public:
     struct Options {
         model::Context context;  // Its keyspace, its client, and what its session has seen.
         std::function<bool(ByteView key)> shows = nullptr;  // Null: all.
-        Bytes pattern = "*";  // It says which keys are wanted, but only `shows` leaves others out.
+        Bytes pattern = "*";  // Only for noticing children that match; filtering is up to `shows`.
         model::SlotRange slots = {{0}, {model::kSlots}};
         bool is_copy = false;  // It shows hidden keys, and its snapshot needs no journal.
     };
@@ -138,11 +142,12 @@ public:
 private:
     struct Source {
         model::SlotRange slots;
-        Hlc until = {};  // Its changes up to this are shown, or wait.
+        Hlc until = {};  // Its changes up to this stamp have been shown, or are in `waiting`.
         std::deque<std::pair<FeedCursor::Position, model::Change>> waiting = {};
-        std::uint64_t bytes_max = 0;   // For its next page.
-        bool is_at_end = false;        // Its last page has reached the safe time.
-        std::deque<Hlc> entries = {};  // As in its pages, from the last before the cursor on.
+        std::uint64_t bytes_max = 0;  // For its next page.
+        bool is_at_end = false;       // Its last page has reached the safe time.
+        // The stamps of its entries, from the last one before the cursor on, for the trail.
+        std::deque<Hlc> entries = {};
     };
     // What one call of next() gathers.
     struct Batch {

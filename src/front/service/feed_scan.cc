@@ -14,9 +14,10 @@ using model::ScanPlace;
 namespace {
 
 constexpr std::size_t kScannedAtOnce = 900;  // A partition looks at 1,000 keys at once.
-constexpr std::size_t kWorkOfAScan = 2500;   // So a call has eight steps, which may each be far.
-// While the keyspace is written, a step is followed by a rest so many times as long. The bound is
-// for steps that have waited for the network.
+// Allows eight steps in a call; each may go to a far region.
+constexpr std::size_t kWorkOfAScan = 2500;
+// While clients write to the keyspace, the scan rests seven times as long as each step took, to
+// leave them the CPU. The rest is capped, because a slow step has mostly waited for the network.
 constexpr int kScanRestFactor = 7;
 constexpr Duration kScanRestMax = std::chrono::milliseconds(200);
 
@@ -31,8 +32,9 @@ void freeze_dropped_rights(Cluster& cluster, KeyspaceId keyspace, model::Change&
 
 }  // namespace
 
-// Only the home is certain to have all that the safe time has passed. In an active region it must
-// be the leader too: a follower may find a key expired that the leader then renews in time.
+// The scan reads strongly, because only the home is certain to have everything up to the safe time.
+// In an active region the leader must answer: a follower may find a key expired that the leader
+// renews just in time.
 model::Context Feed::context_of_scan() const {
     return {.keyspace = cursor_.keyspace,
             .level = cursor_.has_journal ? model::Level::kStrong : rules_of(mode_).strongest_level,
@@ -94,8 +96,8 @@ Task<Result<void>> Feed::scan_on(Batch& batch) {
     co_return Result<void>();
 }
 
-// Returns the trail at that stamp, once no partition can add an entry below it. Its own stamp is
-// that of the last entry which it has found.
+// Returns the trail at that stamp, once no partition can add an entry below it. The result's
+// `until` is the stamp of the newest entry found.
 Task<Result<FeedCursor::Ahead>> Feed::trail_at(Hlc until) {
     for (const auto due = world_.mono_now() + kFeedStepTimeout; world_.mono_now() < due;
          co_await world_.sleep_for(kFeedLooksEvery)) {
@@ -116,9 +118,9 @@ Task<Result<FeedCursor::Ahead>> Feed::trail_at(Hlc until) {
     co_return fail(Errc::kRetry, "a partition lags");
 }
 
-// Extends the cursor's second trail over all that has been shown. The order matters: the old trail
-// is checked last, so no loss can come between the two. The last write that was shown must itself
-// be there, because it may have been lost before the new trail was taken.
+// Extends the cursor's second trail over all writes shown so far. The old trail is verified after
+// the new one is taken, so that no loss can slip in between the two. The last write shown must
+// itself be in the journal, since it may have been lost before the new trail was taken.
 Task<Result<void>> Feed::check_ahead() {
     const std::optional<FeedCursor::Ahead> old = cursor_.ahead;
     if (cursor_.region != model::RegionId{} &&
@@ -160,9 +162,9 @@ Task<Result<Piece>> piece_of_read(Cluster& cluster, model::Context context, Byte
     co_return piece;
 }
 
-// In a primary keyspace a feed shows what GET does, which is the last of the siblings. In an active
-// one it shows them all, as the journal has them. A consumer must not take the reason for an
-// omission for a value.
+// Decides how a feed shows a string with siblings. In a primary keyspace it shows the last one, as
+// GET does. In an active one it shows them all. An omitted key loses its value, which is only the
+// reason for the omission, and which a consumer must not take for data.
 void Feed::show_siblings(model::Change& change) const {
     if (options_.is_copy || !change.value) {
         return;

@@ -1,4 +1,5 @@
-// When each keyspace was last backed up. `distkv backup run` tells, and a shared setting keeps it.
+// When each keyspace was last backed up. `distkv backup run` reports that, and a shared setting
+// keeps it.
 #pragma once
 
 #include "base/digits.h"

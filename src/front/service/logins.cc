@@ -13,10 +13,11 @@ using access::Purpose;
 
 namespace {
 
-// About three seconds of work.
+// The most logins that may wait for hashing, which is about three seconds of work.
 constexpr std::size_t kHashingMax = 128;
 
-// Any user can log out, and each time every node writes to its disk.
+// Logouts are rate-limited, because any user may ask for one, and each makes every node write to
+// its disk.
 constexpr Duration kBetweenLogouts = std::chrono::milliseconds(100);
 
 constexpr ByteView kWrongPassword = "invalid username-password pair or user is disabled.";
@@ -24,7 +25,7 @@ constexpr ByteView kWrongPassword = "invalid username-password pair or user is d
 struct LoginToken {
     std::string user;
     Hlc expires;
-    Bytes proof;  // Its keyed digest: the client can read a token.
+    Bytes proof;  // Only a keyed digest of the proof, since the client can read its token.
 };
 constexpr auto kLoginTokenFields = [](auto& f, auto& token) {
     f.bytes(token.user, base::kUnbounded);
@@ -46,7 +47,8 @@ Bytes digest_of_proof(const access::Signer& signer, const model::SharedSettings&
     return signer.digest(Purpose::kInternal, fmt::format("proof {}{}", proof, revocations));
 }
 
-// A token is known by its expiry. The setting lists those of a user's ended tokens, latest first.
+// A token is identified by its expiry. This setting lists the expiries of a user's ended tokens,
+// the latest first.
 std::string logouts_setting(ByteView user) {
     return fmt::format("{}logout:{}", access::kExpiringPrefix, user);
 }
@@ -67,7 +69,8 @@ bool has_logged_out(const model::SharedSettings& settings, const LoginToken& tok
            (ended.size() > Logins::kLogoutsMax && token.expires < ended.back());
 }
 
-// Whether the token stands for that proof and has not been ended. Its expiry is not looked at.
+// Whether the token was issued for that proof, and has not been ended. The caller checks its
+// expiry.
 bool stands_for(const Users& users, ByteView text, const std::string& proof) {
     const model::SharedSettings& settings = users.known().settings;
     const access::Signer signer = users.signer().of(Purpose::kLogin, text);
@@ -76,7 +79,8 @@ bool stands_for(const Users& users, ByteView text, const std::string& proof) {
            digest_of_proof(signer, settings, proof) == token.proof;
 }
 
-// Returns the hash that fits, or nothing. It takes as long for a user that does not exist.
+// Returns the hash that matches the password, or an empty text. A user that does not exist takes as
+// long, so that timing does not reveal which users exist.
 std::string hash_that_fits(const std::string& password, const std::vector<std::string>& hashes) {
     const access::PasswordDigest digest = access::digest_of_password(password);
     if (hashes.empty()) {
@@ -170,7 +174,8 @@ Result<Login> Logins::by_connection(ByteView certified_name, ByteView peer,
         return seat(*named, Bytes(Account::kCertificate), "certificate", peer,
                     std::move(is_revoked));
     }
-    // If it became the default user, turning a user off would give its holder all rights.
+    // A certificate never falls back to the default user. Otherwise turning its user off could give
+    // its holder all rights.
     if (!certified_name.empty()) {
         return turn_away(
             certified_name, "certificate", peer,
@@ -184,7 +189,8 @@ Result<Login> Logins::by_connection(ByteView certified_name, ByteView peer,
 
 // Returns an empty proof if the password is wrong.
 Task<Result<std::string>> Logins::find_proof(const Credentials& given, std::string host) {
-    // A known password waits here too. Otherwise a guess that is not answered at once is wrong.
+    // Even a cached password waits its turn. Otherwise a guesser could take any delay for "wrong",
+    // and need not wait for the answer.
     Ticket guess(*this, host + ' ' + given.user.substr(0, 128));
     co_await guess.wait_for_turn();
     Account* account = users_.find(given.user);
@@ -224,7 +230,7 @@ Task<Result<std::string>> Logins::find_proof(const Credentials& given, std::stri
 
 Task<Result<Login>> Logins::by_password(Credentials given, std::string peer, time::Budget budget) {
     CO_TRY(check_known());
-    // The first reactor has the lines, so that more reactors allow no more guesses.
+    // Only the first reactor checks passwords, so that more reactors do not allow more guesses.
     const auto prove = [=](Logins& first) -> Task<Result<std::string>> {
         CO_TRY(first.check_known());
         co_return co_await world::with_deadline(first.world_.scheduler(), budget.deadline(),

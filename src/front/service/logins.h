@@ -1,7 +1,8 @@
 // Lets clients in: by password, by certificate, by bearer token, or with nothing.
 //
-// Guessing is slow. One host tries one password of a user at a time, and after a wrong one waits
-// kPause for the next. One host has one password hashed at a time, so it keeps no other waiting.
+// Guessing passwords is made slow. A host may try only one password of a user at a time, and must
+// wait kPause after a wrong one. A host also has only one password hashed at a time, so that it
+// cannot delay the logins of other hosts.
 //
 // Errors:
 //     kNotFound   the credentials are wrong or missing
@@ -33,7 +34,7 @@ public:
     };
     Task<Result<Login>> by_password(Credentials given, std::string peer, time::Budget budget);
 
-    // A token holds at every node, until it expires or its login would end.
+    // A token is valid at every node, until it expires or its user loses the credential behind it.
     [[nodiscard]] std::string token_for(const Login& login);
     Result<Login> by_token(ByteView token, ByteView peer);
     // Ends a token that by_token() has accepted, at every node. Errors are those of cluster.h.
@@ -43,7 +44,7 @@ public:
     static constexpr std::size_t kLogoutsMax = 32;
 
 private:
-    // Lets its users through one at a time.
+    // A queue whose members proceed one at a time.
     struct Line {
         explicit Line(world::Scheduler& scheduler) : moved(scheduler) {}
         std::size_t length = 0;  // Counts the one whose turn it is.

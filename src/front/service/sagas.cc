@@ -38,9 +38,9 @@ SagaName Sagas::name_of(ByteView id, const std::vector<std::string>& keyspaces) 
     return name;
 }
 
-// A rename changes the users' rules too. By the old name, a step could be refused and the saga be
-// undone; or it could get the rights to a keyspace that has taken that name since. So its runner
-// stops, and the next one that resumes it has the new name.
+// Whether the saga's keyspace has been renamed. A rename changes the users' rules too. Under the
+// old name a step could be refused, and the saga compensated; or it could get the rights to a
+// keyspace that has taken that name since. So the runner stops, and the next one uses the new name.
 bool Sagas::is_outdated(const SagaName& name) {
     return !std::ranges::all_of(name.keyspaces, [this](const auto& one) {
         const Result<Keyspace> now = cluster_.topology().find_keyspace(one.first);
@@ -70,9 +70,9 @@ Result<Bytes> Sagas::rights_of(const SagaName& name, const Saga& saga) {
     return access::to_text(here);
 }
 
-// A kInvalid is the step's own error, or a limit that it has passed. If instead it blames the
-// session, the clock or the deadline, the second move is refused for the same reason. A step
-// that is told to try again has not failed.
+// Runs one step, and records its failure. A kInvalid is normally the step's own error, or a limit
+// that it has exceeded. If it is about the session, the clock or the deadline instead, the second
+// move is refused for the same reason, so no failure is recorded. TRYAGAIN is not a failure.
 Task<Result<SagaAnswer>> Sagas::step(model::Context& context, ByteView id, const Saga& saga,
                                      Bytes rights) {
     Result<SagaAnswer> answer =
@@ -94,7 +94,8 @@ Task<Result<Saga>> Sagas::run(model::Context& context, const SagaName& name, Sag
             break;
         }
         Result<SagaAnswer> answer = co_await step(context, name.id, saga, *rights);
-        // LOST would say that nothing has happened. The session hears it with its next request.
+        // LOST would claim that nothing has happened, but steps may have run. The session is told
+        // of the loss with its next request.
         if (!answer && model::is_lost_in_failover(answer.error())) {
             co_return fail(Errc::kUnknown,
                            "a failover has lost writes while the saga ran, and the saga may "

@@ -43,9 +43,10 @@ public:
     Task<Result<commands::Saga>> run(model::Context& context, const SagaName& name,
                                      commands::Saga saga);
 
-    // Watches a saga for a second. If no other runner moves it, runs it while it makes progress.
-    // Returns why it must be parked, or no text. A failing compensation may be costly, so it is
-    // repeated only if the saga `is_parked` and has its turn.
+    // Takes over a saga whose runner may have died. It waits a second, and if no other runner has
+    // moved the saga, runs it for as long as it makes progress. Returns why the saga must be
+    // parked, or an empty text. A failing compensation may be costly, so it is retried only when
+    // `is_parked` says that the parked saga has its turn.
     Task<ByteView> resume(model::Context& context, const SagaName& name, bool is_parked = false);
 
     // The sagas that this reactor has parked, by keyspace and id, each with the reason.

@@ -32,8 +32,8 @@ public:
     // Makes run() end once the pending requests are answered.
     virtual void leave() = 0;
 
-    // Whether it is blocked until the client sends more, or reads what it was sent; and how many
-    // such waits have ended.
+    // For the idle timeout: whether the session is waiting for its client to send or to read, and
+    // how many such waits have ended.
     [[nodiscard]] bool waits_for_client() const { return waits_; }
     [[nodiscard]] std::uint64_t turns() const { return turns_; }
 

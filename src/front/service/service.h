@@ -66,7 +66,7 @@ struct TraceQuery {
 };
 using AskTrace = std::function<Task<Result<wire::Json>>(TraceQuery)>;
 
-// Only a whole node explains requests (node/explain/recorder.h).
+// The hooks of node/explain/recorder.h. Without a whole node, as in tests, they do nothing.
 struct Explainer {
     std::function<Told(Recording)> finish = [](const Recording&) { return Told(); };
     std::function<bool()> exports_traces = [] { return false; };

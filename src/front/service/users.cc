@@ -10,7 +10,7 @@ using model::SettingChange;
 
 namespace {
 
-// For so long, only the connection whose turn it is passes an eighth of limits.in_flight.
+// For this long after a turn begins, no other connection may exceed an eighth of limits.in_flight.
 constexpr Duration kTurnAlone = std::chrono::seconds(1);
 
 constexpr int kUserChangeAttemptsMax = 8;
@@ -75,8 +75,9 @@ bool Login::renew() {
     return is_valid();
 }
 
-// The generic cell rate algorithm: a token bucket in one number, which all reactors can share. The
-// bucket holds the requests of one second. Those that wait have their place, so they go in order.
+// The generic cell rate algorithm: a token bucket kept in one number, which all reactors can update
+// atomically. The bucket holds the requests of one second. A request that must wait is charged at
+// once, so waiting requests run in the order of their arrival.
 std::expected<Duration, Duration> Login::take_requests(std::uint64_t count, Duration wait_max) {
     constexpr std::uint64_t kSecond = 1'000'000'000;
     const std::uint64_t rate = user().limits.requests_per_s;
@@ -124,14 +125,15 @@ std::uint64_t Login::limit_passed_by(std::size_t bytes) const {
     if (own_max != 0 && account_->bytes_in_flight.value() - held_ + bytes > own_max) {
         return own_max;
     }
-    // The parts of those that wait must not keep a request from ending its turn.
+    // The connection that has the turn is not charged for the partial requests that wait for it.
+    // Otherwise it could never finish.
     const std::uint64_t others = users_->bytes_in_flight.value() - held_;
     const std::uint64_t all = users_->turn_ == this ? std::max(others, bytes) : others + bytes;
     return all > all_max ? all_max : 0;
 }
 
-// The client whose turn it is may be slow, or blocked, or idle in a MULTI. So after a while all
-// others go on beside it, as far as their copies fit.
+// The client that has the turn may be slow, blocked, or idle in a MULTI. So after kTurnAlone the
+// others go on beside it, as far as their own copies fit.
 bool Login::must_wait(std::size_t bytes) const {
     if (account_ == nullptr || bytes <= std::max(held_, access::kSmallBytes) ||
         users_->turn_ == this) {
@@ -145,8 +147,9 @@ bool Login::must_wait(std::size_t bytes) const {
            most;
 }
 
-// It waits even if the turn is free, so that those who have just been woken come first. It looks
-// again now and then, because other reactors give bytes back without waking it.
+// The connection waits briefly even if the turn is free, so that those which have just been woken
+// come first. It also checks periodically, because other reactors give bytes back without waking
+// it.
 Task<Result<void>> Login::await_room(std::size_t bytes) {
     Users& users = *users_;
     World& world = users.world_;
@@ -178,7 +181,7 @@ Task<Result<void>> Login::await_room(std::size_t bytes) {
 
 Result<void> Login::hold_many(std::size_t bytes) {
     if (account_ == nullptr) {
-        return {};  // A stranger can send only a little.
+        return {};  // A client without a login can send only small requests.
     }
     if (const std::uint64_t limit = limit_passed_by(bytes); limit != 0) {
         users_->overloads.add(1);
@@ -273,7 +276,8 @@ void Users::adopt(base::ClusterId cluster, const model::SharedSettings& settings
         if (now.passwords != account.user.passwords) {
             account.verified.clear();
         }
-        // A debt under a low limit must not outlast it. And only a tally of 0 is ever freed.
+        // A new limit resets the counters. A backlog under a low limit must not outlast that limit,
+        // and a tally is freed only when it is 0.
         if (now.limits.requests_per_s != account.user.limits.requests_per_s) {
             for (world::Tally each : {account.rate_used_until, account.delayed, account.refused}) {
                 while (!each.replace(each.value(), 0)) {
@@ -308,7 +312,8 @@ bool Users::is_open() {
     return anybody != nullptr && anybody->accepts(Account::kNoPassword);
 }
 
-// Returns unchanged() for another manager, since a concurrent change could remove that one too.
+// Finds a user outside `names` who can manage users, and returns unchanged() for it, so that a
+// concurrent change cannot remove that user as well.
 Result<SettingChange> Users::keep_manager_but(std::span<const std::string> names) const {
     for (const User* user : all()) {
         if (is_manager(*user) && std::ranges::count(names, user->name) == 0) {
@@ -330,7 +335,7 @@ Result<void> Users::check_choices(const User& before, const User& user) const {
     if (user.keyspace == before.keyspace) {
         return {};
     }
-    // A node serves the users that it knows, also while it is cut off and just after a start.
+    // A node that is cut off, or has just started, goes on serving the users as it last knew them.
     if (const auto silent = cluster_.facts().silent; silent && accounts_.contains(user.name)) {
         return fail(
             Errc::kInvalid,
@@ -377,7 +382,8 @@ Task<Result<SettingChange>> Users::confirm(const Login& by, std::uint64_t rights
     co_return unchanged(by.user().name);
 }
 
-// Two changes of one user at once must not undo each other: that could revive a right.
+// The change is a compare-and-set, retried on conflict. Two concurrent changes of one user could
+// otherwise undo each other, and revive a right.
 Task<Result<void>> Users::set(const Login& by, std::string name, std::vector<std::string> rules,
                               time::Budget budget) {
     const std::uint64_t rights_version = by.rights_version();

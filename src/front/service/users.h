@@ -1,6 +1,9 @@
-// The users as this node knows them, and what their connections take of it. The directory decides
-// who they are (access/users.h); this copy only ever moves forward, so a directory that replays its
-// log revives no right. logins.h lets clients in.
+// This node's copy of the users, and the resources that their connections use here. The directory
+// decides who the users are (access/users.h), and logins.h lets clients in.
+//
+// The copy moves only to newer versions, so a directory that replays its log after a restart
+// revives no right. Users::drop_false_news() is the one way back. It repairs a copy that claims a
+// version which the directory never had.
 #pragma once
 
 #include <expected>
@@ -14,15 +17,15 @@
 
 namespace distkv::service {
 
-// Of all clients of a node together. A user may have lower ones.
+// Limits on all clients of a node together. A user may have lower ones.
 struct ClientLimits {
     std::uint64_t reply_bytes = std::uint64_t{128} << 20;
     // Requests that are being received or answered, and replies that are not sent yet. Only those
     // above access::kSmallBytes count, and only those are refused.
     std::uint64_t bytes_in_flight = std::uint64_t{1} << 30;
 
-    // A request is copied about this often on its way from the socket into the store, so requests
-    // begin to wait at this part of `bytes_in_flight`.
+    // A request is copied about this many times on its way from the socket into the store. So
+    // requests begin to wait when they hold this fraction of `bytes_in_flight`.
     static constexpr std::uint64_t kCopies = 8;
 };
 
@@ -33,7 +36,7 @@ struct KnownUsers {
 };
 
 struct Account {
-    access::User user;  // One that was deleted is off.
+    access::User user;  // A deleted user appears here as turned off.
     bool exists = false;
     std::uint64_t rights_version = 0;  // Grows when its rights change.
     world::Tally connections;
@@ -43,7 +46,8 @@ struct Account {
     world::Tally rate_used_until;
     world::Tally delayed;
     world::Tally refused;
-    // Spares the hashing: the keyed digest of a password that was right, and its hash.
+    // A cache that avoids slow hashing: for the keyed digest of a correct password, its stored
+    // hash.
     std::map<Bytes, std::string> verified;
 
     // `proof` is how a client has logged in: the hash of its password, or one of those below.
@@ -76,10 +80,12 @@ public:
 
     // False once the user is off or deleted, or has lost the password that was given.
     [[nodiscard]] bool is_valid() const { return account_->accepts(proof_); }
-    // For work that has waited, as at a node that was cut off: kInvalid unless it is valid, has the
-    // rights of that version, and its token or certificate still holds.
+    // For work that has waited, as at a node that was cut off. Fails with kInvalid unless the login
+    // is still valid, its rights are still of that version, and its token or certificate is not
+    // revoked.
     [[nodiscard]] Result<void> check_same(std::uint64_t rights_version) const;
-    // For the connection that has changed its own user's passwords. False if the user is off.
+    // Keeps a connection logged in that has changed its own user's passwords. Returns false if the
+    // user is off.
     bool renew();
     // The same login for work on behalf of this connection. No limit refuses it.
     [[nodiscard]] Login again() const { return {*users_, *account_, proof_, is_revoked_}; }
@@ -103,9 +109,9 @@ public:
     // Whether a request must call await_room() before it holds that many bytes.
     [[nodiscard]] bool must_wait(std::size_t bytes) const;
     // Returns when there is room, or when it is this connection's *turn*. Requests that have half
-    // arrived could fill the room and wait for each other, so one of each reactor goes on anyway.
-    // The turn ends when that connection holds fewer bytes. Fails with kRetry if no connection of
-    // this reactor has given bytes back for time::kDefaultTimeout.
+    // arrived could fill the room and then wait for each other for ever. So on each reactor one
+    // connection at a time may go on regardless, until it gives bytes back. Fails with kRetry if no
+    // connection of this reactor has given any back for time::kDefaultTimeout.
     Task<Result<void>> await_room(std::size_t bytes);
     [[nodiscard]] std::size_t held() const { return held_; }
 
@@ -135,9 +141,10 @@ public:
     void offer(const KnownUsers& users);
     // Adopts the cluster's settings if they are newer. Cheap if they are not.
     void follow();
-    // Users that came from the file or from a peer may claim a version that the directory never
-    // had, and follow() would then ignore it for ever. If they are still ahead of the directory
-    // once this node has caught up, all reactors go back to the directory's.
+    // The only function that takes the users back to an older version. Users that came from the
+    // node's file or from a peer may claim a version that the directory never had, and follow()
+    // would then ignore the directory for ever. So this catches up with the directory, and if the
+    // copy is still ahead, all reactors adopt the directory's users.
     Task<void> drop_false_news(time::Budget budget);
     [[nodiscard]] const KnownUsers& known() const { return known_; }
     [[nodiscard]] access::Signer signer() const { return {known_.cluster, known_.settings}; }
@@ -148,10 +155,11 @@ public:
     // Whether a client that gives no credentials is let in.
     [[nodiscard]] bool is_open();
 
-    // These change the users of the whole cluster; errors are those of cluster.h. On success this
-    // node has the change. Neither leaves the cluster without a user who can manage users.
-    // `by` must stay in place. The change holds only if the directory agrees with this node on its
-    // rights: a node that was cut off may know a user who has been deleted.
+    // These two change the users of the whole cluster; errors are those of cluster.h. On success
+    // this node has the change. Neither leaves the cluster without a user who can manage users.
+    //
+    // The change takes effect only if the directory confirms the rights of `by`, since a node that
+    // was cut off may still know a user who has been deleted. `by` must outlive the task.
     Task<Result<void>> set(const Login& by, std::string name, std::vector<std::string> rules,
                            time::Budget budget);
     // Returns how many there were.
@@ -159,7 +167,8 @@ public:
                                      time::Budget budget);
 
     std::function<void()> on_change = [] {};
-    bool asks_peers = false;  // Only then does the node listen to what peers say about users.
+    // Whether the node is asking its peers for their users. Only then does it accept their answers.
+    bool asks_peers = false;
     ClientLimits limits;
     world::Tally bytes_in_flight;
     world::Tally overloads;  // Refusals by a limit of a user, or by `limits`.

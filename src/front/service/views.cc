@@ -101,15 +101,17 @@ Result<std::pair<KeyspaceId, View>> find_view(Cluster& cluster, ByteView name) {
 
 namespace {
 
-// The view follows one region of an active source, which stamps the session's writes of other
-// regions anew when it merges them. A session's count there waits for that, and tells the stamp.
+// Translates a session's stamp into that of the region which the view follows. In an active source,
+// that region gives the session's writes from other regions new stamps when it merges them. A count
+// at level session waits there for those merges, and returns a stamp that covers them.
 Task<Result<Hlc>> stamp_in_source(Cluster& cluster, model::Context context, FeedCursor start,
                                   Hlc stamp) {
     if (start.region == model::RegionId{} || stamp == Hlc{} || context.session == nullptr ||
         context.session->regions.without(start.region).empty()) {
         co_return stamp;
     }
-    model::SessionToken session = *context.session;  // It has not seen what the count sees.
+    // A copy, so that the count does not advance the client's session.
+    model::SessionToken session = *context.session;
     const model::Context there{.keyspace = start.keyspace,
                                .level = model::Level::kSession,
                                .client = context.client,

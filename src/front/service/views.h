@@ -27,10 +27,10 @@ struct View {
 };
 
 struct ViewCursor {
-    FeedCursor feed;           // The partition has all changes before this,
-    Hlc newest = {};           // and none after this stamp.
+    FeedCursor feed;           // The partition has all changes before this position.
+    Hlc newest = {};           // It has no change after this stamp.
     bool is_frozen = false;    // A successor is about to replace the view.
-    std::string trouble = {};  // Why the view does not go on. Only its first partition has that.
+    std::string trouble = {};  // Why the view is stuck. Only its first partition records that.
 
     [[nodiscard]] Bytes encode() const;
     // Whether a failover of the source may have lost a change that the partition has.

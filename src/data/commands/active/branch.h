@@ -10,7 +10,7 @@ namespace distkv::commands {
 struct EscrowState {
     struct Demand {
         std::int64_t rights = 0;  // The units that a waiting client wants to sell.
-        Hlc until = {};  // The demand lapses then, unless the client asks again.
+        Hlc until = {};           // The demand lapses then, unless the client asks again.
     };
     std::map<Bytes, Demand, std::less<>> open;  // The counters that may need a step.
     std::map<model::Origin, Hlc> delivered;     // What each peer has of this branch's writes.

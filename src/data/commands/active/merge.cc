@@ -203,7 +203,7 @@ Result<bool> merge_cell(Workspace& keys, OpenKey& key, const Effect& effect) {
         TRY(judge_values(keys, key, effect, *there));
     }
     if (there != nullptr && there->dot >= cell.dot) {
-        // The loser is logged too, since a third region may get it only from this log.
+        // The losing cell enters the Raft log too, since a third region may get it only from there.
         if (there->dot != cell.dot) {
             change.effects = {effect};
             change.superseded = {{field, cell.dot}};

@@ -24,7 +24,7 @@ constexpr std::size_t kLoggedBytesMax = std::size_t{1} << 20;
 
 struct RenewalNote {
     model::Dot first;  // The first renewal that was missed. The conflict rows' ids derive from it.
-    model::Dot last;  // The last renewal. A deletion that has seen it is deliberate, and stands.
+    model::Dot last;   // The last renewal. A deletion that has seen it is deliberate, and stands.
     std::uint64_t until_ms = 0;  // The deadline of the last one.
     Type type = Type::kNone;
     VersionVector deleted;     // These writes were rightly deleted, and do not return.

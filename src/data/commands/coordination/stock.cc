@@ -26,10 +26,10 @@ namespace {
 static_assert(kHeldReservationsMax < kKeptReservationsMax, "a full stock has one to forget");
 static_assert(kHeldReservationsMax + kKeptReservationsMax < base::limits::kElementsWalkedMax);
 
-// For each new reservation. More than one, so that a backlog shrinks.
+// How many old reservations each new one removes. More than one, so that a backlog shrinks.
 constexpr std::uint64_t kForgottenAtOnce = 4;
 
-// A member of kDeadlines. It has the units, so that freeing reads only the index.
+// A member of kDeadlines. It includes the units, so that freeing expired ones reads only the index.
 struct Deadline {
     std::uint64_t units = 0;
     ByteView id;
@@ -57,7 +57,8 @@ Result<std::uint64_t> count_ended(Collection& deadlines, std::uint64_t until_ms)
 
 Result<Stock> Stock::open(Workspace& keys, ByteView name) {
     for (const Hidden kind : {Hidden::kStock, Hidden::kReservations, Hidden::kDeadlines}) {
-        static_cast<void>(keys.open(hidden_key(kind, name)));  // They are brought in together.
+        // Errors wait, so all keys load together.
+        static_cast<void>(keys.open(hidden_key(kind, name)));
     }
     Stock stock(
         keys, name,
@@ -99,7 +100,8 @@ Result<std::optional<Reservation>> Stock::find(ByteView id) {
     return stored ? std::optional(TRY(decode(*stored))) : std::nullopt;
 }
 
-// It goes by the reservations themselves; the totals were kept by their deadlines.
+// Counts from the hash of reservations. The totals are maintained from the sorted set of deadlines,
+// so the two are independent.
 Result<Stock::Recount> Stock::recount() {
     Recount counted{.reservations = reservations_.size(), .sold = totals_.sold_forgotten};
     for (const Item& each : TRY(reservations_.items(0, reservations_.size()))) {

@@ -13,7 +13,7 @@
 
 namespace distkv::commands {
 
-// Lua and JSON count exactly up to this.
+// The largest integer that Lua and JSON represent exactly.
 inline constexpr std::uint64_t kUnitsMax = (std::uint64_t{1} << 53) - 1;
 // A command may walk over all held reservations, and an audit walks over all that are kept.
 inline constexpr std::uint64_t kHeldReservationsMax = 50'000;
@@ -36,7 +36,7 @@ struct FailedAttempt {
     std::uint64_t at_ms = 0;
 };
 
-// It serves one command. Only save() writes the totals.
+// A stock while one command works on it. The totals change in memory, and only save() writes them.
 class Stock {
 public:
     struct Totals {
@@ -44,7 +44,7 @@ public:
         std::uint64_t free = 0;
         std::uint64_t held = 0;
         std::uint64_t sold = 0;
-        std::uint64_t sold_forgotten = 0;  // By reservations that are no longer kept.
+        std::uint64_t sold_forgotten = 0;  // Units sold by reservations that are no longer kept.
         std::uint64_t failures = 0;
         std::uint64_t as_of_ms = 0;  // It never goes back, whatever a leader's clock says.
     };
@@ -52,7 +52,7 @@ public:
         std::uint64_t reservations = 0;
         std::uint64_t held = 0;
         std::uint64_t sold = 0;
-        bool agrees = false;  // With the totals, which add up too.
+        bool agrees = false;  // The recount matches the totals, and they add up.
     };
 
     // The totals count expired units as free. A missing stock has none.

@@ -51,7 +51,7 @@ Result<const Command*> row_of_step(wire::RespArguments words) {
     return row;
 }
 
-// A failed step fails the batch: the steps after it may rest on it.
+// A failed step fails the whole batch, since later steps may depend on it.
 Result<void> run_fill_step(Workspace& keys, const Fill::Step& step) {
     const std::vector<ByteView> words(step.words.begin(), step.words.end());
     const Command& row = *TRY(row_of_step(words));
@@ -87,7 +87,7 @@ Result<void> run_fill(Invocation& call) {
     const Hlc now = keys.now();
     keys.set_now(Hlc{1});
     for (const Fill::Step& step : fill.steps) {
-        // It goes on after a step that misses rows, so that all rows are brought in together.
+        // Go on after a step that needs rows from the disk, so that all of them load together.
         const Result<void> ran = step.position > done ? run_fill_step(keys, step) : Result<void>();
         if (!ran) {
             static_cast<void>(keys.spoil(ran.error()));
@@ -131,7 +131,8 @@ Result<model::Op> fill_partition(ByteView name, const Fill& fill) {
         }
     }
     words[1] = std::to_string(words.size() - 2);
-    // A transaction locks its first key, and a child has no key without its prefix.
+    // The operation's key is that of the first step if possible. A transaction locks that key, and
+    // a child keyspace would refuse `name`, which lacks its prefix.
     Bytes first(words.size() > 3 && !model::is_hidden(words[3]) ? words[3] : name);
     words.push_back(base::to_bytes(fill));
     return model::Op{std::move(first), model::Call{.words = model::CallWords::of(words),

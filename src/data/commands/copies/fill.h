@@ -2,8 +2,9 @@
 // imports are fills (docs/decisions/0044-copies.md).
 //
 // Each partition has a *cursor* in a hidden key: the run that fills it, and the position that it
-// has reached. One request moves the cursor and runs the steps above it. So a batch may be sent
-// again, and one that arrives late does nothing. No key is expired for a step.
+// has reached. One request both runs the steps above the cursor and moves it. So a batch may be
+// sent again, and one that arrives late does nothing. Steps run with the clock at zero, so that no
+// key expires between two steps that build on each other.
 #pragma once
 
 #include "base/codec.h"

@@ -49,7 +49,8 @@ bool has_more_than_a_value(const Change& change) {
            !change.elements.empty();
 }
 
-// A piece goes on at a sort key. A rank would skip elements when earlier ones are removed.
+// The next piece is identified by its sort key, not by its rank. Ranks shift when earlier elements
+// are removed, and the copy would then skip some.
 Result<void> read_elements(Workspace& keys, OpenKey& key, ByteView from, std::uint64_t most,
                            Piece& piece) {
     const auto type = static_cast<Type>(piece.change->type);
@@ -83,7 +84,7 @@ Result<void> read_value(Workspace& keys, OpenKey& key, Piece& piece) {
     return {};
 }
 
-// All siblings are in one piece, because a client may replace them between two.
+// All siblings go into one piece, because a client could replace them between two reads.
 Result<void> read_with_siblings(Workspace& keys, OpenKey& key, Piece& piece) {
     const auto all = TRY(crdt::living_siblings(key.core.group(crdt::Tag::kSiblings), key.header));
     Result<void> shown = read_value(keys, key, piece);
@@ -119,8 +120,9 @@ Result<void> run_read_piece(Invocation& call) {
 
 // ---- Writing. The change is untrusted.
 
-// Nodes run sagas unasked, so their values are checked here. Other values are checked when a
-// command reads them.
+// Whether a hidden key of that kind may hold the change. Nodes resume sagas without any client
+// asking, so their contents are validated here. Other values are validated when a command reads
+// them.
 bool fits_hidden_key(model::Hidden kind, const Change& change) {
     using enum model::Hidden;
     const auto type = static_cast<Type>(change.type);
@@ -168,7 +170,7 @@ Result<void> write_element(Collection& collection, Type type, const Change::Elem
     return {};
 }
 
-// It is a SET whose cell has all values, each with a stamp of its own.
+// Writes siblings as one SET whose cell holds all values, each with a dot of its own.
 Result<void> write_siblings(Workspace& keys, OpenKey& key, const Change& change) {
     static_cast<void>(TRY(keys.act(change.key, model::Remove{})));
     crdt::SiblingValues all;
@@ -211,7 +213,8 @@ Result<void> write_value(Workspace& keys, const Change& change) {
     return fill_counter(keys, key, change);
 }
 
-// A key may be ahead of the change, if a scan has read it later. The changes that follow mend that.
+// The key may already be newer than the change, if the snapshot's scan read it later. The change is
+// applied anyway, and the changes that follow it bring the key up to date again.
 Result<void> run_write_piece(Invocation& call) {
     Result<Change> decoded = base::from_bytes<Change>(call.words[2], {}, base::ByType{});
     if (!decoded) {
@@ -233,7 +236,7 @@ Result<void> run_write_piece(Invocation& call) {
     Workspace& keys = call.keys;
     const Type found = look_at(TRY(keys.open(change.key))->core, keys.now()).type;
     if (found == Type::kBoundedCounter && type == found) {
-        return {};  // It has outlasted a FLUSHDB, and knows the sales that the copy lacks.
+        return {};  // The counter survived a FLUSHDB, and knows of sales that the copy lacks.
     }
     if (found != Type::kNone && (found != type || (change.is_whole && has_elements(type)))) {
         static_cast<void>(TRY(keys.act(change.key, model::Remove{})));
@@ -314,7 +317,8 @@ bool lacks_siblings(const Change& change) {
 std::vector<Bytes> write_piece(const Change& change) {
     CHECK(!change.is_flush());
     if (!change.value && has_more_than_a_value(change)) {
-        // A node of release 1.0 would skip a step without a value in silence. This one it refuses.
+        // A node of release 1.0 would silently skip a step without a value. With this dummy value
+        // it refuses the step instead.
         Change with_value = change;
         with_value.value = "0";
         return write_piece(with_value);

@@ -27,9 +27,10 @@ inline constexpr ByteView kRestoreStateEvent = "restore-state";
 inline constexpr ByteView kStreamResetEvent = "reset";
 
 struct Piece {
-    std::optional<model::Change> change;  // nullopt if the key is gone. The first piece is whole.
-    Bytes next = {};                      // Where the next piece begins. Empty: there is none.
-    bool lacks_value = false;             // The string is too long to share a reply; GET it.
+    // nullopt if the key is gone. Only the first piece has is_whole.
+    std::optional<model::Change> change;
+    Bytes next = {};           // Where the next piece begins. Empty: there is none.
+    bool lacks_value = false;  // The string is too long to share a reply; GET it.
 };
 
 // Reads a piece in a workspace. It has the value, however long that is.

@@ -14,7 +14,7 @@ struct Id {
     [[nodiscard]] std::string text() const;
 };
 
-// A stream may lack it.
+// Optional: a stream need not have a head.
 struct Head {
     Id last;  // The last entry may be above it.
     Id deleted_max;
@@ -44,8 +44,8 @@ struct Pending {
 using Part = std::variant<Head, Entry, Group, Consumer, Pending>;
 
 std::vector<model::Change::Element> elements_of(const Part& part);
-// Returns nullopt if the element is removed, or only an index or a saved state of others. So an
-// event stream gives the parts of a plain one.
+// Returns nullopt for a removed element, and for one that is derived from others, such as an index
+// or a saved state. So an event stream yields the parts of a plain stream.
 Result<std::optional<Part>> part_in(const model::Change::Element& element);
 
 }  // namespace distkv::commands::stream_parts

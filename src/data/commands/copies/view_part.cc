@@ -59,7 +59,7 @@ Result<void> index_keys(Workspace& keys, ByteView name, const ViewBatch& batch) 
         if (last == step.term) {
             continue;
         }
-        // After a step that misses rows it goes on, so that all rows are brought in together.
+        // Errors are checked after the loop, so that all rows on the disk load together.
         if (last) {
             static_cast<void>(entries.remove(sort_key_of_term(*last, batch.is_text) + step.key));
         }
@@ -93,7 +93,7 @@ Result<void> reduce_keys(Workspace& keys, ByteView name, const ViewBatch& batch)
     for (const ViewBatch::Step& step : batch.steps) {
         versions.want(step.key);
     }
-    std::map<ByteView, std::uint64_t> reached;  // A batch may have an event of the scan again.
+    std::map<ByteView, std::uint64_t> reached;  // The scan and the journal may both bring an event.
     std::map<ByteView, std::vector<lua::Event>> events;
     for (const ViewBatch::Step& step : batch.steps) {
         const auto had = base::to_number<std::uint64_t>(TRY(versions.get(step.key)).value_or(""));

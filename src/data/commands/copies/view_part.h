@@ -14,9 +14,11 @@ namespace distkv::commands {
 inline constexpr std::size_t kTermBytesMax = 256;         // A longer term is cut.
 inline constexpr std::size_t kIndexedKeyBytesMax = 4096;  // A longer key is not indexed.
 
-// One request moves the cursor and runs the steps, if the cursor stands at `from`.
+// A batch of changes for one partition of a view. One request runs the steps and moves the cursor,
+// but only if the cursor is at `from`, so a batch that is sent twice is applied once.
 struct ViewBatch {
-    // An event, which is skipped if the partition has had its version. Or a key's new term.
+    // For a view: an event, which is skipped if the partition has already had its version. For an
+    // index: a key's new term.
     struct Step {
         Bytes key;  // In the source.
         std::uint64_t version = 0;

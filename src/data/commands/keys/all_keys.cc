@@ -43,7 +43,8 @@ Result<void> keys_in_request(Invocation& call) {
     return say_listed(call, all, {.pattern = pattern});
 }
 
-// A page has whole slots. So after a node's SCAN that has ended within a slot, that slot repeats.
+// A page consists of whole slots. If the cursor comes from a SCAN outside the script that stopped
+// within a slot, that slot's keys are returned again, which SCAN allows.
 Result<void> scan_in_request(Invocation& call) {
     const std::uint64_t cursor = TRY(cursor_in(call.words[1]));
     const ScanOptions options = TRY(scan_options_in(call.words.subspan(2), crdt::Type::kNone));
@@ -55,7 +56,7 @@ Result<void> scan_in_request(Invocation& call) {
     return say_listed(call, page, options);
 }
 
-// It begins at a random slot, and goes on at the first one after the last.
+// Begins at a random slot, and wraps around after the last one.
 Result<void> randomkey_in_request(Invocation& call) {
     constexpr std::uint64_t kCandidates = 16;
     const std::uint64_t first = call.keys.rng().below(model::kSlots);

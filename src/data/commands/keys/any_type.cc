@@ -76,7 +76,8 @@ Result<void> copy(Invocation& call) {
 
 Result<void> dump(Invocation& call) {
     const ByteView key = call.words[1];
-    // A node of release 1.0 would restore that string as one that it cannot count.
+    // Below feature level 2 a HyperLogLog is dumped as a sketch, since a node of release 1.0 would
+    // restore the string of Redis as a plain string, which it cannot count.
     if (TRY(call.keys.type_of(key)) == crdt::Type::kHyperLogLog &&
         call.keys.feature_level() >= model::kFeatureLevel2) {
         call.out.bulk(encode_dump(

@@ -39,7 +39,7 @@ Result<Expire::When> when_of(Words options) {
         return refuse("ERR GT and LT options at the same time are not compatible");
     }
     if (greater) {
-        return Expire::When::kGreater;  // No expiry is the greatest, so XX adds nothing.
+        return Expire::When::kGreater;  // No expiry counts as the greatest, so XX adds nothing.
     }
     if (less) {
         return has_one ? Expire::When::kHasOneAndLess : Expire::When::kLess;

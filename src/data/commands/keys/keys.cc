@@ -35,8 +35,9 @@ StepResult write(const model::Remove&, const KeyView& key_view, const crdt::Writ
 
 StepResult write(const model::Reap&, const KeyView& key_view, const crdt::Writer& writer) {
     constexpr Hlc kBeforeItsTime{};
-    // Two regions have emptied a collection between them, and left its expiry behind. The keyspace
-    // may have become primary since.
+    // The key has a deadline but no value: two regions have each removed a part of a collection,
+    // and neither saw it become empty. That may also be found after the keyspace has become
+    // primary.
     if (writer.now != kBeforeItsTime && key_view.header.newest_setting != model::Dot{} &&
         crdt::type_at(key_view.state, kBeforeItsTime) == crdt::Type::kNone) {
         return Step{.answer = std::int64_t{0},

@@ -22,8 +22,8 @@ Result<Lifetime> lifetime(Lifetime::Kind kind, Unit unit, ByteView amount, ByteV
     if (unit == Unit::kSeconds && __builtin_mul_overflow(ms, std::int64_t{1000}, &ms)) {
         return invalid_in(command);
     }
-    // The leader adds the current time, but could not name the command in an error, so check here.
-    // What this refuses and Redis accepts lies 292 million years ahead.
+    // The leader will add the current time, and could not name the command if that overflowed, so
+    // the check is made here. It is stricter than Redis only for times 292 million years ahead.
     constexpr auto kNowMsMax = static_cast<std::int64_t>(Hlc::kMicrosMax / 1000);
     if (kind == Lifetime::Kind::kFor && ms > std::numeric_limits<std::int64_t>::max() - kNowMsMax) {
         return invalid_in(command);

@@ -70,7 +70,8 @@ Result<std::uint64_t> bytes_of(Workspace& keys, ByteView key, Type type, std::ui
     Collection collection = TRY(Collection::open(keys, key, type));
     samples = std::min(samples, collection.size());
     std::uint64_t sampled = 0;
-    // Samples the end: a stream's first elements are no entries. Each element is in the index too.
+    // Samples the last elements, because a stream's first ones are metadata. An element's name
+    // counts twice, since it is in the index too.
     for (const Item& item : TRY(collection.items(collection.size() - samples, samples))) {
         sampled += of_cell + (2 * item.element.size()) + item.value.size();
     }

@@ -1,6 +1,6 @@
-// The two steps that DELMATCH takes at partitions: "NAME key start". Only there can a key's last
-// write be compared with the start of the deletion, and the key be deleted before the next one.
-// Both need feature level 2, and answer 0 or 1.
+// The two internal commands that DELMATCH sends to partitions, each as "NAME key start". Only the
+// partition can compare a key's last write with the start of the deletion, and delete the key
+// before another write comes. Both commands need feature level 2, and answer 0 or 1.
 #include "commands/evaluate.h"
 #include "commands/families.h"
 #include "commands/workspace.h"
@@ -25,8 +25,9 @@ Result<void> run_remove_unless_newer(Invocation& call) {
     return {};
 }
 
-// It changes nothing, but goes the way of a write to get a stamp. Its key only names the partition,
-// so its row has kHidden: a child would otherwise refuse a key without its prefix.
+// Answers whether the leader's clock has passed the start. It changes nothing, but runs as a write
+// in order to get a stamp. Its key only selects the partition, so its row has kHidden: a child
+// keyspace would otherwise refuse a key without its prefix.
 Result<void> run_stamps_above(Invocation& call) {
     call.out.integer(call.keys.writer().dot.hlc > TRY(time::parse_hlc(call.words[2])) ? 1 : 0);
     return {};

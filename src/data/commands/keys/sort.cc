@@ -83,7 +83,8 @@ public:
         }
         for (const Bytes& element : elements) {
             for (const ByteView pattern : patterns) {
-                // A key that is not in memory spoils the workspace. Going on brings in the others.
+                // A key that is not in memory spoils the workspace. Go on, so that all such keys
+                // load together.
                 values.push_back(find(pattern, element).value_or(std::nullopt));
                 bytes_ += pattern.size() + element.size() + values.back().value_or("").size();
                 if (bytes_ > base::limits::kRespRequestBytesMax) {

@@ -21,9 +21,9 @@ Result<WholeValue> whole_value_of(Workspace& keys, ByteView key);
 // Returns nullopt if the key is missing, and kInvalid (WRONGTYPE) if it is no string.
 Result<model::MaybeBytes> string_of(Workspace& keys, ByteView key);
 
-// A change carries no longer string, and no siblings that are longer together.
+// The most that a change may carry of one string, or of all siblings of a key together.
 inline constexpr std::size_t kPieceStringBytesMax = base::limits::kValueBytesMax / 2;
-std::string too_large_siblings();  // Says the latter.
+std::string too_large_siblings();  // The error for siblings beyond that.
 
 // The key has no expiry afterwards.
 Result<void> replace_value(Workspace& keys, ByteView key, const WholeValue& value);

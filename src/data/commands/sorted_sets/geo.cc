@@ -135,7 +135,7 @@ struct GeoSearch {
     bool may_store = false;
     Area area = {};
     double unit_meters = 1;
-    ByteView center_option = {};  // Which of two rival options was given.
+    ByteView center_option = {};  // FROMMEMBER or FROMLONLAT, which exclude each other.
     ByteView shape_option = {};
     std::optional<End> order = {};  // kFirst: nearest first.
     std::uint64_t count = 0;        // 0: all.

@@ -21,8 +21,8 @@ constexpr double kInfinity = std::numeric_limits<double>::infinity();
 // A place between members, where a range begins or ends.
 struct Cut {
     std::optional<End> end;  // Set for a cut before or after all members.
-    double score = 0;        // Else it is before the first with at least this score,
-    Bytes name;              // or this name.
+    double score = 0;  // Otherwise the cut is before the first member with at least this score.
+    Bytes name;        // For BYLEX: before the first member with at least this name.
 };
 
 // Redis is lax here: it takes blanks, an empty word for 0, and numbers that are out of range.
@@ -86,8 +86,9 @@ Result<std::uint64_t> count_up_to(const Cut& cut, Collection& set, Ranks ranks, 
     return count;
 }
 
-// Where scores differ, the index cannot find a name. So this walks, as Redis does in a small key:
-// from the first member that is within the near bound, while members are within the far one.
+// The index sorts by score first, so it cannot find a name if scores differ. This function then
+// walks, as Redis does in a small sorted set: from the first member within the near bound, for as
+// long as members are within the far bound.
 Result<Ranks> walk_between(const Cut& low, const Cut& high, Collection& set, End from) {
     Ranks rest{.count = set.size()};
     rest.take(from, TRY(count_up_to(from == End::kFirst ? low : high, set, rest, from)));

@@ -10,7 +10,7 @@ namespace distkv::commands {
 namespace {
 
 constexpr std::uint64_t kPackEventsMax = 1000;
-// With the event that passes this, and in base64, a pack still fits a request over HTTP.
+// A pack ends with the event that exceeds this size. Even so, it fits an HTTP request in base64.
 constexpr std::size_t kFullPackBytes = std::size_t{512} << 10;
 
 }  // namespace
@@ -48,7 +48,7 @@ Result<void> spare_groups(XStream& stream, ArchiveBound& bound) {
     return {};
 }
 
-// It visits the last saved state of each reducer.
+// Keeps the events after each reducer's last saved state, since its next fold needs them.
 Result<void> spare_folds(XStream& stream, ArchiveBound& bound) {
     const auto why = [](ByteView who) {
         return fmt::format("{} state after it; ESTATE saves one every {} events", who,
@@ -96,7 +96,8 @@ Result<EventPack> pack_of(const EventStream& events, const std::vector<StreamEnt
     return pack;
 }
 
-// The facts are in each such change, so the consumer of a feed knows what the stream lacks.
+// Every archive or recall writes the stream's facts, so that a feed's consumer learns which events
+// the stream lacks.
 Result<void> note_archived(Invocation& call, EventStream& events, Archived now, ByteView event) {
     events.facts.start->archived = std::move(now);
     events.facts.removed = events.lacks_until();

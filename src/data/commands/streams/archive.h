@@ -1,6 +1,7 @@
-// Old events of a stream leave in *packs*, which `distkv stream archive` keeps as files. A pack is
-// named by its SHA-256, and names the pack before it. The stream keeps the name of the last one. So
-// it gives up only the events that a pack has, and takes back only those that it gave.
+// `distkv stream archive` moves the old events of a stream to files, in *packs*. A pack is named by
+// its SHA-256, and contains the name of the pack before it; the stream keeps the name of the last.
+// So the stream removes only events that are provably in a pack, and takes back only the events
+// that it once had.
 #pragma once
 
 #include "model/journal.h"

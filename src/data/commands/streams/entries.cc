@@ -129,8 +129,8 @@ Result<void> load_pending(Workspace& keys, std::span<StreamGroup> groups,
     return keys.check_unspoiled();
 }
 
-// Returns up to `count` of the oldest entries that no group needs. Later ones go in place of those
-// that are pending, but only if they are below `id_min`.
+// Returns up to `count` of the oldest entries that no group needs. Entries that are pending are
+// passed over, and later ones below `id_min` are taken instead.
 Result<std::vector<EntryId>> oldest_acknowledged(Workspace& keys, XStream& stream,
                                                  std::span<StreamGroup> groups, std::uint64_t count,
                                                  std::optional<EntryId> id_min) {
@@ -223,7 +223,8 @@ Result<EntryId> id_after(EntryId last, const WantedId& wanted, std::uint64_t now
     return id;
 }
 
-// No two regions choose the same: the milliseconds; the rest of the stamp, then the region.
+// In an active keyspace no two regions may choose the same id. So the id is made from the write's
+// dot: its milliseconds, and then the rest of its stamp combined with its region.
 Result<EntryId> id_of_dot(const model::Dot& dot, const WantedId& wanted) {
     constexpr std::uint64_t kStampsOfMilli = std::uint64_t{1000} << Hlc::kCounterBits;
     if (wanted.ms) {
@@ -263,7 +264,8 @@ Result<void> xadd(Invocation& call) {
     const EntryId id = has_one_order
                            ? TRY(id_after(TRY(stream.facts()).last_id, wanted, call.keys.now_ms()))
                            : TRY(id_of_dot(call.keys.writer().dot, wanted));
-    // Only a deleted stream can have left a value above the last id. A lookup is a tenth of XADD.
+    // The new id needs no lookup, which would be a tenth of XADD's cost, unless an earlier stream
+    // under this key was deleted: only that can have left a cell above the last id.
     const crdt::KeyState& core = TRY(call.keys.open(call.words[1]))->core;
     const bool is_fresh = !wanted.ms && stream.exists() && core.group(crdt::Tag::kHeader).empty() &&
                           !crdt::has_debris(core);
@@ -328,7 +330,8 @@ Result<void> xsetid(Invocation& call) {
         return refuse(kNoSuchStream);
     }
     StreamFacts facts = TRY(stream.facts());
-    // In a fill the time stands at 0. It may repeat a command of Redis 7.0, which lacks this check.
+    // A fill, whose clock stands at 0, skips this check. It may replay a command that Redis 7.0
+    // accepted, which lacks the check.
     if (setting.last_id < facts.deleted_id_max && call.keys.now_ms() > 0) {
         return refuse(
             "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");

@@ -12,15 +12,16 @@ namespace distkv::commands {
 inline constexpr char kEventId = 'i';
 inline constexpr char kSavedState = 's';
 
-// A page has this size if its events are of usual size.
+// The size of a page of events, judged by their average size.
 inline constexpr std::uint64_t kEventPageBytes = std::uint64_t{1} << 20;
-// Lua counts exactly so far.
+// The largest version that Lua represents exactly.
 inline constexpr std::uint64_t kEventVersionMax = std::uint64_t{1} << 53;
 
 // The value of an id's element.
 struct KnownId {
     std::uint64_t version = 0;
-    Bytes print = {};  // Once its event has been archived, a repeat is compared with this.
+    // A digest of the event, for recognising a repeat once the event is archived.
+    Bytes print = {};
 };
 
 void fields(auto& f, base::Like<KnownId> auto& known) {
@@ -60,7 +61,7 @@ inline Result<StoredEvent> event_in(const StreamEntry& entry) {
 struct EventStream {
     XStream stream;
     StreamFacts facts;
-    std::uint64_t usual_bytes = 0;  // Of an event.
+    std::uint64_t usual_bytes = 0;  // The average size of an event.
 
     static Result<EventStream> open(Workspace& keys, ByteView key) {
         EventStream events{TRY(XStream::open(keys, key)), {}};
@@ -80,7 +81,7 @@ struct EventStream {
 
     [[nodiscard]] std::uint64_t version() const { return facts.last_id.ms; }
     [[nodiscard]] const Archived& archived() const { return facts.start->archived; }
-    // It has each event after this version.
+    // The stream has every event after this version.
     [[nodiscard]] std::uint64_t lacks_until() const {
         return std::max(facts.start->version, archived().version);
     }
@@ -94,7 +95,8 @@ struct EventStream {
         return stream.read(TRY(stream.entries({.first = {first, 0}})).first(most));
     }
 
-    // After a loss or a FLUSHDB, the same version is another event. Its stamp tells them apart.
+    // Whether the fold's last event is still in the stream. After a failover with loss or a
+    // FLUSHDB, the same version may be another event, so the stamps are compared.
     Result<bool> has_last_event_of(const Fold& fold) {
         const StreamEntry entry = TRY(stream.read(EntryId{fold.version, 0}));
         return entry.stored && TRY(event_in(entry)).at == fold.at;

@@ -100,7 +100,8 @@ Result<std::optional<std::uint64_t>> version_of_repeat(XStream& stream, RespArgu
     return versions.back();
 }
 
-// A repeat is recognized before the version is compared: it has made that version stale itself.
+// A repeat is recognised before the version is compared, because its own first run has made the
+// expected version stale.
 Result<void> eappend(Invocation& call) {
     const std::optional<std::uint64_t> expected = TRY(expected_version_in(call.words[2]));
     const RespArguments words = call.words.subspan(3);
@@ -247,7 +248,8 @@ Result<void> run_fold_slice(Invocation& call) {
     return {};
 }
 
-// New code saves as many states as the old one has, and each takes an old one away.
+// Saves a state, and removes old ones of the same reducer that other code has computed. New code
+// saves as many states as the old code did, so all old ones go in time.
 Result<void> run_save_state(Invocation& call) {
     const Fold fold = TRY(base::from_bytes<Fold>(call.words[4]));
     EventStream events = TRY(EventStream::open(call.keys, call.words[1]));
@@ -309,7 +311,7 @@ Result<bool> delete_events(Workspace& keys, ByteView key) {
     }
     const EntryId last = TRY(stream.facts()).last_id;
     const StreamStart start{.version = last.ms, .at = keys.next_writer().dot.hlc};
-    TRY(stream.put({}));  // Now it is an ordinary stream, which may go.
+    TRY(stream.put({}));  // Without its start it is an ordinary stream, which can be removed.
     static_cast<void>(TRY(keys.act(key, model::Remove{})));
     stream = TRY(XStream::open(keys, key));
     TRY(stream.put({.last_id = last, .removed = last.ms, .start = start}));

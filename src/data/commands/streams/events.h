@@ -28,7 +28,8 @@ Error keeps_its_events();
 // DEL: removes all but the version. Returns whether there was more.
 Result<bool> delete_events(Workspace& keys, ByteView key);
 
-// The search for orphans has only the cells of a write. The first tells an append or a DEL.
+// For listing orphans, which knows only the cells of a lost write. The first function recognises an
+// append or a DEL, and the second a saved state.
 bool changes_events(const crdt::Effect& effect);
 bool is_of_saved_state(const crdt::Effect& effect);
 
@@ -37,7 +38,10 @@ bool is_of_saved_state(const crdt::Effect& effect);
 // has them too, and the event "archive" or "recall".
 std::uint64_t archived_version_in(const model::Change& change);
 
-// ---- ESTATE. A node sends a fold to the stream until it is done, and each time gets it back.
+// ---- ESTATE
+//
+// A fold in progress. The client's node sends it to the stream's partition, gets it back advanced
+// by one slice of events, and repeats that until it is done.
 
 struct Fold {
     Hlc until{UINT64_MAX};                   // Events with a later stamp stay out.

@@ -37,7 +37,8 @@ struct PendingEntry {
     std::uint64_t deliveries = 1;
 };
 
-// The time of a delivery. In a fill, the time by which keys expire stands at 0.
+// Returns the time to record for a delivery. In a fill the workspace's clock stands at 0, so the
+// write's stamp is used.
 std::uint64_t delivery_ms(const Workspace& keys);
 // Returns 0 if that moment is still to come.
 std::int64_t idle_ms(const Workspace& keys, std::uint64_t since_ms);

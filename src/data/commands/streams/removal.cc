@@ -67,7 +67,8 @@ private:
 
     XStream stream_;
     References references_;
-    StreamFacts facts_;                // Read first: the last entry may hold the last id.
+    // Read before any removal, since the last id may be known only from the last entry.
+    StreamFacts facts_;
     std::vector<StreamGroup> groups_;  // Empty for kKeep.
     std::int64_t deleted_ = 0;
 };

@@ -64,7 +64,7 @@ Result<XStream> XStream::open_to_change(Workspace& keys, ByteView key) {
     return stream;
 }
 
-// A prefix begins with a letter, so one of its bytes can be raised.
+// The prefix begins with a letter, so it has a byte below 0xff that can be incremented.
 Result<Ranks> XStream::ranks_of(ByteView prefix) {
     Bytes after(prefix.substr(0, prefix.find_last_not_of('\xff') + 1));
     after.back() = static_cast<char>(after.back() + 1);

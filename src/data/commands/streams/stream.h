@@ -89,7 +89,7 @@ public:
     // Return where all entries are, and those of a range.
     Result<Ranks> entries();
     Result<Ranks> entries(IdRange range);
-    // It fails if some of them are archived, so that no reader skips them unawares.
+    // Fails if some of the entries are archived, so that no reader skips them unknowingly.
     Result<Ranks> entries_after(EntryId id);
     Result<std::vector<EntryId>> ids(Ranks ranks);
     Result<std::vector<StreamEntry>> read(Ranks ranks);

@@ -150,7 +150,8 @@ StepResult write(const model::Increment& action, const KeyView& key_view,
     if (key_view.type == crdt::Type::kHyperLogLog) {
         return Step{.answer = error("ERR value is not an integer or out of range")};
     }
-    if (key_view.has_siblings && writer.may_set_sum()) {  // They date from the active time.
+    // Siblings that remain from the time when the keyspace was active.
+    if (key_view.has_siblings && writer.may_set_sum()) {
         auto sum = crdt::parse_integer(key_view.text().value());
         if (!sum || __builtin_add_overflow(*sum, action.by, &*sum)) {
             return Step{.answer = error(sum ? "ERR increment or decrement would overflow"
@@ -173,7 +174,8 @@ StepResult write(const model::Increment& action, const KeyView& key_view,
     return Step{.answer = done->reply, .effects = std::move(done->effects)};
 }
 
-// A single writer sets the sum, which then has the very digits that Redis would show.
+// Where only one region writes, the sum is stored as a value, so it has exactly the digits that
+// Redis would show. In an active keyspace the increment is stored, so that concurrent ones add up.
 StepResult write(const model::IncrementReal& action, const KeyView& key_view,
                  const crdt::Writer& writer) {
     if (!key_view.readable()) {

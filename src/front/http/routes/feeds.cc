@@ -191,13 +191,15 @@ Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& tu
         co_return feed_failure(*feed, opened.error());
     }
     const bool streams = wire::find_field(fields, "Accept").value_or("").contains(kEventStream);
-    // A router passes only whole answers on. So the stream ends, and the client connects again.
+    // A router forwards only complete answers. Behind one, the stream ends after each batch, and
+    // the client reconnects.
     const bool is_routed = wire::find_field(fields, "Via").value_or("").contains("distkv");
     const Duration patience = !streams    ? std::chrono::milliseconds(wait.value_or(0))
                               : is_routed ? kMarkEvery
                                           : Duration::zero();
     const auto items = co_await feed->next(limit.value_or(service::kFeedCountUsual), patience);
-    // After a rename the user has no rights under the old name, and its cursor would pass changes.
+    // If the keyspace was renamed meanwhile, the user has no rights under the old name. The feed
+    // has then hidden changes, and its cursor has moved past them, so the page must not be sent.
     if (!turn.caller->login().check_same(rights_version)) {
         co_return fail(Errc::kRetry, "the rights of the user have changed; ask again");
     }

@@ -283,8 +283,9 @@ std::optional<HttpReply> refused(const Asked& asked, const model::Version& now) 
 // Looks at the key, and writes on the condition that it has not changed since. Starts over if
 // another writer came first.
 //
-// A guard has the last word even if the condition fails: the write that has changed the key may be
-// this one. It then wraps a single Look, whose answer stands for the refusal.
+// With a guard, a write is sent even if the condition fails. This may be the repeat of a request
+// whose first run has changed the key, and it must get the stored answer. The guard then wraps a
+// single Look, whose answer stands for the refusal.
 Task<OrProblem<Reply>> write_if(Service& service, Asked& asked) {
     constexpr int kTriesMax = 10;
     const std::vector<Op> look{{asked.key, model::Look{}}};
@@ -341,7 +342,7 @@ Task<OrProblem<Reply>> write(Service& service, Asked& asked) {
     return write_if(service, asked);
 }
 
-// Answers 204 rather than 200 when there was a value before: the fields say all there is to say.
+// Answers 204 rather than 200 if the key existed, since the answer has no body.
 Task<OrProblem<HttpReply>> put(Service& service, Asked& asked) {
     const Reply done = CO_TRY(co_await write(service, asked));
     CHECK(done.answers.size() >= 2);
@@ -496,7 +497,8 @@ Task<OrProblem<HttpReply>> list_keys(service::Service& service, const HttpTurn& 
     HttpContext context =
         CO_TRY(http_context(service, turn, turn.target.segments.at(kNameSegment), {"scan"}));
     CO_TRY(http_read_level(turn, said, context));
-    const model::Context asked = context;  // A page need not be as recent as the one before.
+    // A copy, so that a page need not be as recent as the one before.
+    const model::Context asked = context;
     const std::size_t wanted = from.keys_max;
     Json::Array keys;
     Json::Array left_out;

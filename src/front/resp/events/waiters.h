@@ -138,7 +138,7 @@ private:
     std::map<std::uint64_t, Waiter*> waiters_;  // By their clients.
     std::uint64_t last_attempt_ = 0;
     std::multiset<std::pair<KeyspaceId, Bytes>> awaited_;    // On all reactors.
-    WaitingLines lines_;  // Only the first reactor uses this.
+    WaitingLines lines_;                                     // Only the first reactor uses this.
     std::map<std::uint64_t, WaitingLines::Ticket> tickets_;  // In those lines, by their clients.
     world::Counterparts<Waiters> reactors_{world_, *this};
 };

@@ -24,7 +24,7 @@ struct Totals {
     };
 
     std::map<ByteView, std::uint64_t> fields;  // By their names in INFO; kbps in bytes.
-    std::map<std::size_t, Calls> calls;  // By their indexes in all_commands().
+    std::map<std::size_t, Calls> calls;        // By their indexes in all_commands().
     std::map<std::string, std::uint64_t> errors;
 };
 
