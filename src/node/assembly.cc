@@ -25,7 +25,7 @@
 #include "node/joining/joining.h"
 #include "node/node_metrics.h"
 #include "node/places/places.h"
-#include "node/recovery/routes.h"
+#include "node/recovery/recovery.h"
 #include "node/staleness.h"
 #include "node/views/views.h"
 #include "node/vitals/vitals.h"
@@ -35,7 +35,7 @@ namespace distkv::node {
 
 namespace {
 
-// Forward jumps of the wall clock up to this are believed at once.
+// The hybrid clock follows a forward jump of the wall clock at once only up to this size.
 constexpr Duration kLeapBelieved = 500ms;
 
 constexpr Duration kReadClockBoundEvery = 2s;
@@ -55,12 +55,11 @@ Task<void> enrol(Running& running, control::EnrolmentOptions options, Result<voi
 }
 
 std::optional<std::string> http_address_of(const Running& running, NodeId node) {
-    const auto& members = running.directory.state().contents().members;
-    const auto found = members.find(node);
-    if (found == members.end() || found->second.is_removed()) {
+    const directory::Member* const member = running.directory.state().find(node);
+    if (member == nullptr || member->is_removed()) {
         return std::nullopt;
     }
-    return found->second.info.endpoints.http;
+    return member->info.endpoints.http;
 }
 
 // The servers for clients, each started only if it has an endpoint.
@@ -101,7 +100,7 @@ public:
         }
     }
 
-    // Takes the ports of the first reactor, or zeros if this is the first.
+    // Other reactors pass the ports on which the first one listens. The first passes zeros.
     Task<Result<void>> start(Ports ports) {
         CO_TRY(co_await resp_.start(ports.resp));
         CO_TRY(co_await cluster_.start(ports.cluster));
@@ -120,8 +119,9 @@ public:
         co_await all.join();
     }
 
-    // Always empty once the node has served, whatever happens to other nodes: one death must not
-    // take all nodes out of a load balancer.
+    // Says what the node lacks before it can serve. Once it has been ready, the answer stays empty
+    // whatever happens to other nodes: otherwise the death of one node could make a load balancer
+    // remove all of them.
     std::string waits_for() {
         const std::string missing = has_served_ ? "" : node::waits_for(running_);
         has_served_ = missing.empty();
@@ -154,7 +154,8 @@ private:
             }
             co_return its;
         };
-        // A counter that lacked a reactor would seem to have been reset, so this waits long.
+        // A counter that lacked the share of one reactor would drop, and Prometheus would take that
+        // for a reset. So the timeout is long.
         const auto each = co_await reactors_.ask_all(of_other, time::kDefaultTimeout);
         std::ranges::for_each(each, [&text](const auto& its) { text.add(its); });
     }
@@ -228,9 +229,10 @@ private:
     world::Counterparts<Front> reactors_{running_.world, *this};
 };
 
-// Clients that can move do so first. Leaderships move next, so that clients of other nodes need not
-// wait; the new leaders serve this node's own. Then the pending requests of clients and other nodes
-// are answered. The groups are needed for all of that.
+// Waits until the node is asked to stop, and then shuts it down without failing requests. Clients
+// that can move to another node do so first. Leaderships move next, so that the clients of other
+// nodes need not wait for elections. Then the pending requests of clients and other nodes are
+// answered. All these steps need the Raft groups, so the host ends last.
 Task<void> leave(Running& running, Together& together, Front& front, admin::RegionWatch& watch,
                  Duration shutdown_grace) {
     World& world = running.world;
@@ -269,7 +271,8 @@ Task<void> leave(Running& running, Together& together, Front& front, admin::Regi
     running.host.end();
 }
 
-// Lets other nodes lead while this one is short of room, and publishes its disk use.
+// Passes on the result of a check of the disk. The conditions that it sets make other nodes take
+// over the leaderships while this one is short of space.
 void tell_room(Running& running, world::Tally& used_by_all, std::uint64_t& used, Room now) {
     const std::uint64_t before =
         std::exchange(used, running.store.engine().stats().disk_bytes + running.host.log().bytes());
@@ -357,7 +360,8 @@ Task<Result<void>> run_reactor(World& world, AssemblyOptions options, Companion 
     auto engine = CO_TRY(co_await options.open_engine(world));
     ReactorStorage storage{world, clock, knowledge, {world, std::move(engine), options.pool_bytes}};
     CO_TRY(co_await storage.open(options));
-    co_await clock.catch_up();  // Opening stamps nothing, and has used up some of this wait.
+    // Opening the storage takes no timestamps, so it can run first and use up part of this wait.
+    co_await clock.catch_up();
     clock.ask_first();
     ControlPlane plane(knowledge, storage);
     ReactorServices services(storage, plane, options);

@@ -1,9 +1,10 @@
-// A running node, built in the order in which its parts are needed, and torn down in reverse.
+// Builds a running node. The parts are constructed in the order in which they are needed, and
+// destroyed in reverse:
 //
 //     Knowledge ──► ReactorStorage ──► ControlPlane ──► ReactorServices ──► listeners
 //
-// Each reactor builds all of that (assembly/together.h). Only the first serves HTTP.
-// The same in both worlds; what differs comes in through the options.
+// Each reactor builds all of these parts (assembly/together.h), but only the first serves HTTP. The
+// code is the same for a real and a simulated node; their differences come in through the options.
 #pragma once
 
 #include "admin/tls_facts.h"
@@ -23,7 +24,7 @@
 #include "node/joining/admission.h"
 #include "node/joining/meeting.h"
 #include "node/room.h"
-#include "node/settings/ports.h"
+#include "node/settings/settings.h"
 #include "orphans/parts.h"
 #include "partition/partitions.h"
 #include "replication/replicator.h"
@@ -39,7 +40,8 @@ using ReadClockBound = std::function<Task<Result<time::Epsilon>>(World&)>;
 
 struct AssemblyOptions {
     control::EnrolmentOptions enrolment;
-    std::vector<control::Seat> contacts;  // Nodes to ask until the directory is here.
+    // The nodes to contact until this node has a copy of the directory.
+    std::vector<control::Seat> contacts;
 
     OpenEngine open_engine;
     multiraft::HostOptions host;
@@ -73,7 +75,8 @@ struct AssemblyOptions {
     // How the node finds the others when they have moved. Empty for simulated nodes.
     Meeting meeting;
 
-    // Asks for finish_recovery() and another run() after this one. Null: recoveries are refused.
+    // Asks the owner of the node to call finish_recovery() and run() again when this run has ended.
+    // If it is null, the node refuses recoveries.
     std::function<void()> start_again;
 
     // The time allowed for leaving: handing over, answering clients, flushing.
@@ -93,7 +96,8 @@ struct AssemblyOptions {
     control::ReconcilerWatch watch;
 };
 
-// The parts of a reactor that a Companion may use, for as long as the node runs.
+// The parts of one running reactor. Code that needs many of them takes this struct. The references
+// are valid for as long as the node runs.
 struct Running {
     World& world;
     clock::DurableClock& clock;
@@ -112,18 +116,22 @@ struct Running {
     RoomWatch& room;
     peer::Calls& calls;
     std::function<void(std::size_t)> set_connections_max;  // Per listener for clients.
-    // The views that this node runs, with their marks; nullopt while one is being built.
+    // The views that this reactor runs. Each has its mark, the time up to which it reflects its
+    // source, or nullopt while it is being built.
     std::map<KeyspaceId, std::optional<Hlc>> view_marks = {};
     world::Counterparts<Running> reactors{world, *this};
 };
+// A task that the caller of run() wants to run inside the node, such as a workload of the
+// simulator.
 using Companion = std::function<Task<void>(Running&)>;
 
-// Call it on each reactor, with options for that reactor's share of the memory.
-// Runs the node until the world asks to stop, then leaves gracefully. Fails if the node cannot
-// start, the cluster refuses it, or the disk can no longer be trusted. The companion ends first.
+// Runs one reactor of the node until the world asks it to stop, and then shuts down gracefully.
+// Call it on each reactor, with options for that reactor's share of the memory. It fails if the
+// node cannot start, the cluster refuses it, or the disk can no longer be trusted. The companion is
+// cancelled before any part of the node is destroyed.
 Task<Result<void>> run(World& world, AssemblyOptions options, Companion companion);
 
-// All orphans of a cluster are `co_await orphans::list_all(orphan_parts(running))`.
+// Returns the parts that the module `orphans` needs, as in `orphans::list_all(orphan_parts(node))`.
 orphans::Parts orphan_parts(Running& running);
 
 }  // namespace distkv::node

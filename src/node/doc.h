@@ -26,7 +26,7 @@
 //     access/        keeps the users and the audit log on the disk
 //     recovery/      starts a cluster again that has lost the majority of its directory
 //     views/         builds views and indexes, and fills them from feeds
-//     places/        confirms pins, and moves homes by the time of day or by load
+//     places/        confirms pins, opens child keyspaces, and moves homes by schedule or load
 //     explain/       records the steps of requests, and puts them in words
 //     vitals/        samples and events for operators; node_metrics.h has the metrics
 //     room.h, hang_watch.h, staleness.h   watch for a full or hanging disk, and stale copies

@@ -7,8 +7,9 @@ namespace distkv::node {
 namespace {
 
 constexpr Duration kWatchDiskEvery = 250ms;
-constexpr Duration kHomeWaitsAfter = 2s;  // A new leader has its permission sooner.
-constexpr Duration kCutOffAfter = 6s;     // The directory elects a new leader sooner.
+// A new leader normally gets its permission within this time.
+constexpr Duration kHomeWaitsAfter = 2s;
+constexpr Duration kCutOffAfter = 6s;  // An election of the directory takes less than this.
 static_assert(kCutOffAfter < control::kDirectoryPermission);
 
 bool leads_a_waiting_home(Running& running) {
@@ -56,8 +57,9 @@ struct PermissionWatch {
         permitted_at = merges || leads_a_waiting_home(running) ? permitted_at : now;
         running.probes.set_condition(kHomeWaits, now - permitted_at >= kHomeWaitsAfter);
 
-        // A node that lacks a change of a setting cannot serve the partitions that it leads. So it
-        // is also cut off in one region, if only others hear the leader that has made the change.
+        // A node that has missed a change of a setting cannot serve the partitions that it leads.
+        // So even in a cluster of one region, it counts as cut off if other nodes know a newer
+        // directory and it does not hear the directory's leader.
         const directory::State& copy = running.directory.state();
         const NodeId leader = running.probes.leader_of(control::kDirectoryGroup);
         const bool misses_changes = leader != NodeId{} && running.probes.lacks_changes(copy) &&
@@ -95,7 +97,8 @@ Task<void> watch_for_hangs(Running& running, world::Switchboard& switchboard) {
     bool was_removed = false;
     for (bool hung = false;; co_await running.world.sleep_aligned(kWatchDiskEvery)) {
         permission.look();
-        // A connection looks its keyspace up only once, so only a new one hears of the removal.
+        // A connection looks up its keyspace only once, so it would never get the error that the
+        // node has been removed. Closing it makes the client connect again.
         if (running.probes.is_removed() && !std::exchange(was_removed, true)) {
             for (const auto& [id, session] : running.service.sessions().by_id) {
                 session->client().hang_up();

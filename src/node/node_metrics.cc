@@ -47,8 +47,8 @@ void write_process(const Running& node, MetricsText& text) {
     if (!process) {
         return;
     }
-    text.family("process_cpu_seconds_total", Kind::kCounter, "User and system CPU time.");
-    text.sample({}, time::to_seconds(process->user_time + process->system_time));
+    text.one("process_cpu_seconds_total", Kind::kCounter, "User and system CPU time.",
+             process->user_time + process->system_time);
     text.one("process_resident_memory_bytes", Kind::kGauge, "Resident memory.",
              process->resident_bytes);
     text.one("process_virtual_memory_bytes", Kind::kGauge, "Virtual memory.",
@@ -69,11 +69,10 @@ void write_healing(const directory::State& state, MetricsText& text) {
     }
     for (const auto& [group, branch] : state.contents().branches) {
         for (const auto& [id, replica] : branch.replicas) {
-            replicas +=
-                state.find(replica.node)->is_dead && replica.votes() &&
-                        state.find(branch.keyspace)->state == directory::KeyspaceState::kLive
-                    ? 1
-                    : 0;
+            if (state.find(replica.node)->is_dead && replica.votes() &&
+                state.find(branch.keyspace)->state == directory::KeyspaceState::kLive) {
+                ++replicas;
+            }
         }
     }
     text.one("distkv_dead_nodes", Kind::kGauge,
@@ -150,7 +149,6 @@ void write_links(const Running& node, MetricsText& text) {
              node.probes.light().refused().size());
 }
 
-// A scrape asks no other node, so the RPO covers only the homes that are led here.
 void write_splits(const directory::State& state, MetricsText& text) {
     auto keyspaces = state.contents().keyspaces | std::views::filter([](const auto& at) {
                          return at.second.state == directory::KeyspaceState::kLive;
@@ -173,6 +171,7 @@ void write_splits(const directory::State& state, MetricsText& text) {
     }
 }
 
+// A scrape asks no other node, so the RPO covers only the homes that this node leads.
 void write_safety(const Running& node, const admin::Safety& safety, admin::RegionReport own,
                   MetricsText& text) {
     const admin::RegionReports reports{{node.world.node(), std::move(own)}};

@@ -72,9 +72,8 @@ void write_groups(const Running& node, MetricsText& text) {
     text.one("distkv_elections_won_total", Kind::kCounter,
              "Times that a replica on this node became the leader of its Raft group.",
              host.elections_won);
-    text.family("distkv_elections_seconds_total", Kind::kCounter,
-                "How long these groups had no leader before, together.");
-    text.sample({}, time::to_seconds(host.elections_took));
+    text.one("distkv_elections_seconds_total", Kind::kCounter,
+             "How long these groups had no leader before, together.", host.elections_took);
     text.one("distkv_leaderships_lost_total", Kind::kCounter,
              "Times that a replica on this node lost the leadership of its Raft group.",
              host.leaderships_lost);
@@ -218,18 +217,16 @@ void write_locks(const Running& node, MetricsText& text) {
     text.one("distkv_txn_lock_waits_total", Kind::kCounter,
              "Waits for a locked key. A long one counts again every 100 ms.",
              replicas.lock_counts().waits);
-    text.family("distkv_txn_lock_wait_seconds_total", Kind::kCounter,
-                "How long these waits took, together.");
-    text.sample({}, time::to_seconds(replicas.lock_counts().waited));
+    text.one("distkv_txn_lock_wait_seconds_total", Kind::kCounter,
+             "How long these waits took, together.", replicas.lock_counts().waited);
 }
 
 void write_commit_wait(const Running& node, MetricsText& text) {
     const auto& counts = node.partitions.replicas.commit_wait().counts();
     text.one("distkv_commit_waits_total", Kind::kCounter,
              "Answers that had to wait until true time had passed a timestamp.", counts.waits);
-    text.family("distkv_commit_wait_seconds_total", Kind::kCounter,
-                "How long these waits took beyond replication, together.");
-    text.sample({}, time::to_seconds(counts.waited));
+    text.one("distkv_commit_wait_seconds_total", Kind::kCounter,
+             "How long these waits took beyond replication, together.", counts.waited);
     text.one("distkv_commit_wait_refusals_total", Kind::kCounter,
              "Attempts that failed because the clock had no error bound.", counts.refusals);
     text.one("distkv_commit_intervals_overlapping_max", Kind::kPeak,

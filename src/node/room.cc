@@ -4,7 +4,7 @@ namespace distkv::node {
 
 namespace {
 
-// In that time a fast disk fills less than half of the usual reserve.
+// Between two checks, even a fast disk fills less than half of the default reserve.
 constexpr Duration kEvery = 250ms;
 
 // Hysteresis: the state improves only at this percentage of the threshold. Otherwise it would flap

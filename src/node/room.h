@@ -1,7 +1,7 @@
-// Watches the free space on the disk. Half of the reserve is for requests that free space. The
-// other half is for the store itself, which must still cut its log and compact: on a disk that is
-// really full, nothing could ever free space. It is also for the few entries that steer the
-// cluster, so that a home can leave a full region.
+// Watches the free space on the disk. If a disk were really full, the node could never free space
+// again, because deleting also writes. So the node keeps a reserve. Half of it is for requests that
+// free space. The other half lets the store flush, compact and truncate the log, and takes the few
+// entries that steer the cluster, so that a home can move away from a full region.
 #pragma once
 
 #include "world/world.h"

@@ -13,7 +13,8 @@ constexpr Duration kSampleStalenessEvery = std::chrono::milliseconds(467);
 
 }  // namespace
 
-// A copy whose leader has not heard its source yet has no age. That counts as the worst one.
+// A copy whose leader has not heard from the writing region yet has no age, and counts as
+// infinitely old.
 std::map<StalenessWatch::Source, Duration> StalenessWatch::ages() const {
     const directory::State& state = node_.directory.state();
     std::map<Source, Duration> oldest;

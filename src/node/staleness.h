@@ -1,6 +1,7 @@
-// Measures how stale the copies are that this node leads. It samples in the background, so reads
-// pay nothing. A sample is the age of a keyspace's oldest partition here: the bound that a read at
-// the level bounded is checked against. It does not depend on any wall clock.
+// Measures how far the copies that this reactor leads are behind other regions. It samples in the
+// background, so reads pay nothing. A sample is the age of a keyspace's oldest partition here,
+// which is the figure that a read at the level `bounded` is checked against. It does not depend on
+// any wall clock.
 #pragma once
 
 #include "control/probes/recent_durations.h"

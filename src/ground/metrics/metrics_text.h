@@ -48,6 +48,11 @@ public:
         family(name, kind, help);
         sample({}, value);
     }
+    // Prometheus expects durations in seconds.
+    void one(ByteView name, Kind kind, ByteView help, Duration value) {
+        family(name, kind, help);
+        sample({}, time::to_seconds(value));
+    }
 
     // Adds the samples of another reactor. This text must have all its families.
     void add(const MetricsText& other);

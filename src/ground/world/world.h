@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/rng.h"
+#include "time/budget.h"
 #include "time/instant.h"
 #include "world/disk.h"
 #include "world/marks.h"
@@ -58,6 +59,11 @@ public:
     virtual void start_blocking(BlockingWork work) = 0;
     // The same for long computations that strangers can ask for. They never delay the store.
     virtual void start_computing(BlockingWork work) { start_blocking(std::move(work)); }
+
+    // Returns a time budget that begins now.
+    [[nodiscard]] time::Budget budget(Duration span) {
+        return time::Budget::starting(mono_now(), span);
+    }
 
     [[nodiscard]] NodeId node() const { return node_; }
     [[nodiscard]] base::ReactorId reactor() const { return reactor_; }

@@ -13,12 +13,14 @@ namespace {
 constexpr const char* kAuditFile = "audit.log";
 constexpr std::uint64_t kAuditFileBytesMax = std::uint64_t{16} << 20;
 constexpr std::size_t kUnwrittenBytesMax = std::size_t{1} << 20;
-// For each user and kind of entry. One user needs three weeks to fill the shared file.
+// The daily share of `audit.log` for each user and kind of entry. At this rate, one user needs
+// three weeks to fill the shared file.
 constexpr std::size_t kAuditShareBytes = std::size_t{256} << 10;
 constexpr Duration kAuditShareLasts = std::chrono::hours(24);
 constexpr std::uint64_t kOwnAuditFileBytesMax = std::uint64_t{4} << 20;
 
-// A user's name may contain slashes and dots.
+// Returns the file for entries beyond a user's share. The name of a user may contain slashes and
+// dots, so it is escaped.
 std::string own_audit_file(const service::AuditEntry& entry) {
     std::string user;
     for (const char c : entry.user) {
@@ -99,7 +101,8 @@ private:
     world::Scope sending_{world_.scheduler()};
 };
 
-// Collects lines for as long as it lives.
+// Collects the lines that are still to be written. It is hooked into the audit log for as long as
+// it lives.
 struct AuditLines {
     AuditLines(World& its_world, service::AuditLog& its_log, AuditForwarder& its_forwarder)
         : world(its_world), log(its_log), forwarder(its_forwarder) {
@@ -182,7 +185,7 @@ Task<void> write_audit_file(World& world, service::AuditLog& log, AuditReceiver 
             } else {
                 world.log().warn("audit_not_written", {{"why", written.error()}});
             }
-            // Its syncs must not crowd out the log's.
+            // The pause keeps the syncs of this file from delaying those of the write-ahead log.
             const auto pause = written ? 100ms : 5s;
             co_await world.sleep_for(pause);
         }

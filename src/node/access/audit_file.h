@@ -11,10 +11,11 @@
 
 namespace distkv::node {
 
-// The journal of the system, or a syslog daemon. It gets each line too, in a datagram.
+// The system's journal or a syslog daemon, which gets a copy of each line in a datagram.
 struct AuditReceiver {
     bool is_journal = false;
-    // Never waits. Fails if the receiver is absent, or its queue is full. Null: no receiver.
+    // It never waits, and fails if the receiver is absent or its queue is full. It is null if the
+    // entries are not forwarded.
     std::function<Result<void>(ByteView datagram)> send = nullptr;
 };
 

@@ -22,7 +22,8 @@ constexpr auto kKnownUsersFields = [](auto& f, auto& known) {
     f.table(known.settings.texts, model::kSharedSettingsMax, "setting", kText, kText);
 };
 
-// A question has the asker's cluster and version, and no texts. Only newer users are an answer.
+// A question carries the cluster id and the version of the asking node's users, without their
+// texts. A node answers only if its own users are newer.
 struct UsersFrame {
     bool is_question = false;
     KnownUsers known;
@@ -33,7 +34,7 @@ constexpr auto kUsersFrameFields = [](auto& f, auto& frame) {
     kKnownUsersFields(f, frame.known);
 };
 
-// The next question makes up for a frame that is lost.
+// A lost frame needs no retry, because the question is repeated.
 void send_users(World& world, world::Address to, const UsersFrame& frame) {
     static_cast<void>(world.network().send(to, base::to_bytes(frame, kUsersFrameFields)));
 }
@@ -58,7 +59,8 @@ Task<Result<KnownUsers>> read_users(World& world) {
 }
 
 void take_users(NodeId node, const directory::State& state, service::Users& users) {
-    // The log before this node's own entry may have users that are long gone.
+    // While the directory's log is replayed, its state may contain users that were deleted long
+    // ago. So a node without users adopts them only from a state that lists the node itself.
     if (!users.is_known() && state.find(node) != nullptr) {
         users.adopt(state.cluster().id, state.contents().settings);
     }
@@ -136,7 +138,7 @@ Task<void> ask_for_users(World& world, const control::DirectoryClient& directory
             own.has(control::Condition::kDiskLow) || own.has(control::Condition::kDiskHangs);
         if (!users.asks_peers) {
             if (directory.is_fresh()) {
-                co_await users.drop_false_news(time::Budget::starting(world.mono_now(), 2s));
+                co_await users.drop_false_news(world.budget(2s));
             }
             continue;
         }

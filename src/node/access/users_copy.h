@@ -12,7 +12,8 @@
 
 namespace distkv::node {
 
-// Without a sound file, the node refuses logins until follow_users() finds it in the directory.
+// Loads the users from the file. If it is missing or damaged, the node refuses logins until
+// follow_users() finds this node in the directory.
 Task<void> load_users(World& world, service::Users& users);
 
 // Applies each change of the directory to the users, and so to their open connections.
@@ -21,9 +22,10 @@ Task<void> follow_users(NodeId node, control::DirectoryCopy& copy, service::User
 // Rewrites the file whenever the users have changed.
 Task<void> save_users(World& world, control::DirectoryCopy& copy, service::Users& users);
 
-// A node whose disk is full or hangs cannot follow the directory. So it asks the other nodes for
-// newer users twice a second. A peer's word counts only until the node can follow again.
-// Call serve_users() before the switchboard runs.
+// A node whose disk is full or hangs cannot follow the directory, so it would miss a change of
+// passwords or rights. It therefore asks the other nodes for newer users twice a second, and uses
+// their answers until it can follow the directory again. serve_users() answers these questions;
+// call it before the switchboard runs.
 void serve_users(World& world, world::Switchboard& switchboard, service::Users& users);
 Task<void> ask_for_users(World& world, const control::DirectoryClient& directory,
                          const control::Probes& probes, service::Users& users);

@@ -31,8 +31,8 @@ std::string round_text(std::uint64_t round) {
     return fmt::format("{} {}\n", round, base::crc32c(std::to_string(round)));
 }
 
-// Returns each round with a reactor that has it. A missing or damaged file proves nothing: release
-// 1.0 writes none.
+// Returns each round that occurs, with one reactor whose folder has it. A missing or damaged file
+// is ignored, because release 1.0 does not write these files.
 Task<std::map<std::uint64_t, std::size_t>> read_rounds(World& world, std::size_t folders) {
     std::map<std::uint64_t, std::size_t> rounds;
     for (std::size_t reactor = 0; reactor < folders; ++reactor) {
@@ -83,7 +83,7 @@ Task<Result<void>> await_wish_to_stop(World& world) {
 
 }  // namespace
 
-// A folder counts even if the file does not know of it.
+// A folder that has an owner counts even if the file `reactors` does not include it yet.
 Task<Result<std::size_t>> count_folders(World& world) {
     const std::string text = CO_TRY(co_await read_or(world, kReactorsFile, "1"));
     std::size_t count = 0;
@@ -106,7 +106,8 @@ Task<Result<void>> open_folders(World& world, directory::Incarnation owner) {
         const std::string text = fmt::format(
             "{} {}\n", base::hex(Bytes(owner.bytes.begin(), owner.bytes.end())), reactor);
         if (reactor >= had) {
-            CO_TRY(co_await world.disk().replace(round_file(reactor), ""));  // Of an earlier use.
+            // An earlier use of the folder may have left a round.
+            CO_TRY(co_await world.disk().replace(round_file(reactor), ""));
             CO_TRY(co_await world.disk().replace(owner_file(reactor), text));
         } else if (CO_TRY(co_await read_or(world, owner_file(reactor), "")) != text) {
             co_return fail(Errc::kInvalid,
@@ -116,14 +117,16 @@ Task<Result<void>> open_folders(World& world, directory::Incarnation owner) {
         }
     }
     const std::string count = fmt::format("{}\n", world.reactor_count());
-    if (CO_TRY(co_await read_or(world, kReactorsFile, "")) != count) {  // The disk may be full.
+    // The file is written only if it changes, so that a node can start on a full disk.
+    if (CO_TRY(co_await read_or(world, kReactorsFile, "")) != count) {
         CO_TRY(co_await world.disk().replace(kReactorsFile, count));
     }
     co_return co_await check_rounds(world, had);
 }
 
-// It first completes the round that a crash may have interrupted. Two more rounds at the start and
-// at the stop expose every copy that was taken before, however short the run is.
+// The first write completes a round that a crash may have interrupted. Two further rounds are
+// written at the start and at the stop, so that a copy from before is at least two rounds behind,
+// however short the run is.
 Task<void> count_rounds(World& world) {
     const auto rounds = co_await read_rounds(world, world.reactor_count());
     std::uint64_t next = rounds.empty() ? 0 : rounds.rbegin()->first;

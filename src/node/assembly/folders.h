@@ -4,9 +4,10 @@
 //     reactor-N/owner    the data directory and the reactor that the folder belongs to
 //     round              in each of several folders: a number, and the CRC-32C of its digits
 //
-// An older copy of one folder looks intact, and a single node has no peer that would notice it. So
-// the folders witness each other. The node writes the next *round* to all of them only when all
-// have the present one, so their rounds never differ by more than one.
+// If an operator restores an older copy of one folder, that copy looks intact, and a single node
+// has no peer that would notice the lost writes. So all folders carry a counter, the *round*. The
+// node writes the next round only when all folders have the present one. Their rounds therefore
+// never differ by more than one, unless a folder has been replaced.
 #pragma once
 
 #include "directory/contents.h"
@@ -24,7 +25,7 @@ Task<Result<void>> open_folders(World& world, directory::Incarnation owner);
 // Writes a round each second, until the node is asked to stop.
 Task<void> count_rounds(World& world);
 
-// Lets the next start run only that many. The rest must have no replicas, now or later.
+// Lets the next start run only `keep` reactors. The others must have no replicas, and get none.
 Task<Result<void>> give_up_folders(World& world, std::size_t keep);
 
 }  // namespace distkv::node

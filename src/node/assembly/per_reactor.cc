@@ -15,10 +15,11 @@ using control::Condition;
 
 namespace {
 
-// The voters of a global partition are guarded (decision 63), and so is the directory (decision
-// 67).
+// Returns whether a group needs protection against a voter that restarts from an old copy of its
+// disk. Global partitions do (decision 63), and so does the directory (decision 67).
 bool needs_guard(ReactorStorage& reactor, GroupId group) {
-    // Either source may be behind: after a start, or while the directory's replica is replaced.
+    // Both the replica's state and the directory are consulted, because either may be behind: after
+    // a start, or while the directory's replica is being replaced.
     const partition::StoreMachine* const machine = reactor.store.find(group);
     if (machine != nullptr && machine->now().state.is_global &&
         !machine->now().tenures.all.empty()) {
@@ -36,10 +37,13 @@ bool needs_guard(ReactorStorage& reactor, GroupId group) {
            state.find(branch->keyspace)->is_global();
 }
 
-// A node that hears no other one cannot find out, and serves what it has (decision 63). That
-// includes a cluster of one, whose directory is on the same disk.
+// Returns whether the directory confirms that the only voter of a group has not been replaced, as
+// it may have been if the node runs on an old copy of its disk. A node that hears no other node
+// cannot find that out, and serves what it has (decision 63). That includes a cluster of one node,
+// whose directory is on the same disk.
 bool confirms_only_voter(const Knowledge& knowledge, const multiraft::GroupView& here) {
-    // A node begins to lead once it has compared its clock, which may be before others probe it.
+    // A node begins to lead as soon as it has compared its clock with a peer's, which may be before
+    // the probes report that peer as up. So a known offset also counts as contact.
     const auto is_heard = [&probes = *knowledge.probes](NodeId node) {
         return probes.is_up(node) || probes.clocks().offset_of(node);
     };
@@ -117,7 +121,8 @@ partition::PartitionOptions partition_options(ReactorStorage& reactor,
                        knowledge.copy.permits(home, epoch, reactor.world.mono_now());
             },
         .confirms_only_voter = std::bind_front(confirms_only_voter, std::cref(knowledge)),
-        // A copy of the directory goes back when its replica restarts.
+        // The copy of the directory returns to an older state when its replica restarts, but the
+        // feature level must never fall. So the highest one is remembered.
         .feature_level =
             [&, known = std::uint64_t{1}]() mutable {
                 return known = std::max(known, knowledge.copy.feature_level());
@@ -127,7 +132,8 @@ partition::PartitionOptions partition_options(ReactorStorage& reactor,
                 const directory::State& known = knowledge.copy.state();
                 const directory::Branch* const branch =
                     known.find(directory::group_of(state.origin));
-                // A copy that is older than the partition's state may lack the drop.
+                // A copy of the directory that is older than the partition's state may not show yet
+                // that the region was dropped.
                 return branch == nullptr ||
                        known.policy_version_of(*branch) < state.policy_version ||
                        directory::may_be_dropped(*known.find(branch->keyspace), origin);

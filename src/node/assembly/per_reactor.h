@@ -1,4 +1,5 @@
-// What each reactor of a node has for itself.
+// The parts that each reactor of a node has for itself, grouped by the order in which they are
+// built.
 #pragma once
 
 #include "control/failover/failovers.h"
@@ -19,7 +20,8 @@ struct Knowledge {
     [[nodiscard]] bool has_condition(NodeId node, control::Condition why) const {
         return probes != nullptr && probes->conditions_of(node).has(why);
     }
-    // Returns the latest stamp of that node that is believed.
+    // Returns the highest timestamp that this node accepts from that node, whose clock may be
+    // wrong.
     [[nodiscard]] Hlc latest_from(NodeId node) const {
         return probes == nullptr ? time::kHlcMax : probes->clocks().latest_from(node);
     }
@@ -29,9 +31,9 @@ struct Knowledge {
     control::Probes* probes = nullptr;  // Null while the log is opened.
 };
 
-// A reactor's view of the cluster. The first reactor does the work, and the others follow it. It
-// watches the other nodes and talks to the directory. While this node leads the directory, it also
-// places replicas and decides failovers.
+// A reactor's view of the cluster. On the first reactor, it probes the other nodes and talks to the
+// directory; the other reactors only receive the results. While this node leads the directory, it
+// also places replicas and decides failovers.
 struct ControlPlane {
     ControlPlane(Knowledge& knowledge, ReactorStorage& reactor);
 
@@ -59,7 +61,7 @@ struct ReactorStorage {
     std::optional<partition::Partitions> partitions = {};
 };
 
-// What works on a reactor's replicas, and serves its clients.
+// The services that maintain a reactor's replicas and serve its clients.
 struct ReactorServices {
     ReactorServices(ReactorStorage& storage, ControlPlane& plane, AssemblyOptions& options);
 

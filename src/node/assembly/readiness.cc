@@ -7,6 +7,12 @@ namespace distkv::node {
 
 namespace {
 
+constexpr Duration kLookEvery = 100ms;
+
+// Shorter waits are not logged; long ones are logged again now and then.
+constexpr Duration kWorthTelling = 3s;
+constexpr Duration kAnnounceAgainAfter = 30s;
+
 // Returns text like ", and it cannot reach node 2 (10.0.0.2:7400)": operators check that first.
 std::string unheard(const Running& running) {
     std::string names;
@@ -84,16 +90,6 @@ std::string warning(const Running& running, const admin::TlsFacts& tls) {
                            : fmt::format("{} of the {} Raft groups on this node have no leader{}",
                                          leaderless, here.size(), unheard(running));
 }
-
-namespace {
-
-constexpr Duration kLookEvery = 100ms;
-
-// Shorter waits are not logged; long ones are logged again now and then.
-constexpr Duration kWorthTelling = 3s;
-constexpr Duration kAnnounceAgainAfter = 30s;
-
-}  // namespace
 
 Task<void> announce(World& world, std::function<std::string()> waits_for, directory::Endpoints at) {
     MonoTime tell_at = world.mono_now() + kWorthTelling;

@@ -1,4 +1,4 @@
-// What a node says of itself in /health, and at its start.
+// The texts with which a node reports its readiness, at /health and in its log.
 #pragma once
 
 #include "directory/contents.h"
@@ -17,8 +17,8 @@ std::string why_closed(const Running& running);
 // Returns a warning for the operator about TLS, the clock or the network; empty if all is well.
 std::string warning(const Running& running, const admin::TlsFacts& tls);
 
-// Logs when a node begins to serve, and until then what it waits for.
-// Returns when nothing is missing any more. `waits_for` says what is missing; empty if nothing.
+// Logs what the node waits for, and returns once it has logged that the node is ready. `waits_for`
+// says what is missing, and returns an empty text if nothing is.
 Task<void> announce(World& world, std::function<std::string()> waits_for, directory::Endpoints at);
 
 }  // namespace distkv::node

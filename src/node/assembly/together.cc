@@ -9,7 +9,8 @@ namespace {
 constexpr Duration kLookAtReactorsEvery = 2ms;
 constexpr Duration kLastRoundsWithin = 1s;  // The disk may hang.
 
-// The directory has heard of this start, so it puts no more replicas on the surplus.
+// Returns whether the directory has no replicas on the surplus reactors. It must also have heard
+// the new number since this start, because only then does it stop placing replicas there.
 bool has_left_surplus(const Running& running, std::size_t wanted) {
     const directory::State& state = running.directory.state();
     const NodeId node = running.world.node();

@@ -37,7 +37,8 @@ Task<Result<void>> run_together(World& world, directory::Incarnation owner,
 
 void stop_other_reactors(World& world);
 
-// Runs on the first reactor of a node that wants fewer. Once the rest are empty, the next start
+// Runs on the first reactor of a node whose settings ask for fewer reactors than it has folders.
+// Once the surplus reactors have no replicas, it gives up their folders, so that the next start
 // need not run them.
 Task<void> retire_reactors(Running& running, std::size_t wanted);
 

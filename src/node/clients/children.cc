@@ -25,8 +25,9 @@ service::ScanPage served_page(model::ScanPage found) {
     return page;
 }
 
-// A script may take a key as a plain argument. Its step would fail, but by then the saga's keyspace
-// would have stored the step with its values, outside the pin of that key.
+// Refuses a saga that passes a key of a pinned child to a script as a plain argument. That step
+// would fail anyway, but by then the saga's own keyspace would have stored it with its values,
+// outside the regions to which the key is pinned.
 Result<void> check_saga_arguments(const directory::State& state, KeyspaceId parent, const Op& op) {
     const auto* const call = std::get_if<model::Call>(&op.action);
     if (call == nullptr || call->words.size() != 6 || call->words[0] != "saga" ||
@@ -110,9 +111,13 @@ Task<void> Families::run_part(model::Context context, std::span<const Op> ops,
     }
 }
 
-// No snapshot covers two keyspaces. At the levels that have one, each run of operations with the
-// same holder waits for the run before it, and then shows at least what that has shown. The keys
-// of one command make one run for each holder, or it could show half of a transaction there.
+// Splits the operations by the keyspace that holds their keys, and runs the parts in parallel.
+//
+// No snapshot covers two keyspaces. So at the levels that read snapshots, the parts run one after
+// the other, and each reads at a time no earlier than the part before it. There, only adjacent
+// operations share a part, which keeps their order. The keys of a single command are the exception:
+// they form one part for each keyspace, or the command could show half of a transaction in that
+// keyspace.
 Task<Families::Outcomes> Families::run_each(model::Context context, std::span<const Op> ops) {
     const bool is_in_order = consistency::need_of(context).is_snapshot;
     Outcomes done(ops.size(), model::Done{.is_left = true});
@@ -147,7 +152,8 @@ Task<Families::Outcomes> Families::run_each(model::Context context, std::span<co
     co_return done;
 }
 
-// It begins at a member that is drawn, and goes on while those are empty or pinned elsewhere.
+// Returns some keys from a random place. It begins in a random member of the family, skips those
+// that are pinned to other regions, and tries the next while it finds no keys.
 Task<Result<service::ScanPage>> Families::scan_anywhere(model::Context context,
                                                         std::size_t keys_max) {
     std::vector<KeyspaceId> members{context.keyspace};
@@ -224,7 +230,9 @@ Task<Result<model::KeyCount>> Families::count_keys(model::Context context) {
         sum.usage.bytes += count.usage.bytes;
         sum.usage.evicted += count.usage.evicted;
         if (context.only_region != model::RegionId{}) {
-            break;  // It is asked for a feed, which has no children. They need not be there.
+            // A feed asks for this count, and it leaves out the children, which may not be in that
+            // region.
+            break;
         }
     }
     co_return sum;

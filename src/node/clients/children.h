@@ -1,4 +1,5 @@
-// Lets clients see a keyspace and its children as one (decision 52).
+// Lets clients use a keyspace and its children as one keyspace. A child holds the keys that begin
+// with its prefix, and has its own placement (decision 52).
 #pragma once
 
 #include "coordinator/coordinator.h"
@@ -6,13 +7,12 @@
 
 namespace distkv::node {
 
-// As State::holder_of(), for all keys that a request names. kInvalid: they have several holders.
 Result<KeyspaceId> holder_of(const directory::State& state, KeyspaceId keyspace,
                              std::span<const model::Op> ops,
                              std::span<const model::Watched> watched = {});
 
-// Does what the functions of service/cluster.h with these names say, for the context's keyspace and
-// its children. A context that passes a closed keyspace is for that one alone.
+// Implements the functions of service/cluster.h that have the same names, over the context's
+// keyspace and all its children. A context with `passes_closed` addresses only the keyspace itself.
 class Families {
 public:
     Families(World& world, coordinator::Coordinator& coordinator, const directory::State& state)
@@ -25,7 +25,7 @@ public:
 
     using Outcomes = std::vector<Result<model::Done>>;
     Task<Outcomes> run_each(model::Context context, std::span<const model::Op> ops);
-    // Its cursors are the words of places, with the number of a child.
+    // A cursor is the word of a model::ScanPlace, with the number of the child in some of its bits.
     Task<Result<service::ScanPage>> scan(model::Context context, service::ScanFrom from,
                                          bool is_by_position);
     Task<Result<Hlc>> walk_keys(model::Context context, service::Scans::TakeKey take);
@@ -37,8 +37,9 @@ private:
         std::uint64_t number = 0;  // 0: the parent.
         KeyspaceId keyspace;
     };
-    // Returns the first member whose number is at least that. The directory may change between two
-    // calls. The parent comes first, so its answer has told this node of all children.
+    // Returns the first member of the family whose number is at least `number`. Callers iterate
+    // this way because the directory may change while they wait. The parent comes first: once it
+    // has answered, this node knows all its children.
     [[nodiscard]] std::optional<Member> member_from(const model::Context& context,
                                                     std::uint64_t number) const;
     Task<Result<service::ScanPage>> scan_anywhere(model::Context context, std::size_t keys_max);

@@ -14,12 +14,13 @@ std::string name_of(KeyspaceId alias) {
     return service::database_name(alias.value - model::kKeyspaceIdMax);
 }
 
-// Earlier than any write to the database.
+// The timestamp of answers from a database that does not exist. It is earlier than any write.
 constexpr Hlc kBeginning{1};
 
 constexpr Duration kAgainAfter = std::chrono::milliseconds(60);
 
-// It lists nothing. That is right, because the reply of a request that has written is not used.
+// The keys of a database that does not exist. Its lists omit even what the request has written
+// itself. That does no harm, because the reply of a request that writes is discarded.
 class NoKeys final : public commands::WholeKeys {
 public:
     using WholeKeys::WholeKeys;
@@ -41,7 +42,8 @@ std::optional<KeyspaceId> Databases::known(KeyspaceId chosen) const {
     return serves ? found : std::nullopt;
 }
 
-// Another node may have created it, and acknowledged writes, before the copy here hears of it.
+// If the local copy lacks the keyspace, it must catch up first: another node may have created the
+// keyspace, and acknowledged writes to it, a moment ago.
 Task<Result<std::optional<KeyspaceId>>> Databases::find(KeyspaceId chosen, time::Budget budget) {
     if (const auto here = known(chosen)) {
         co_return here;
@@ -61,8 +63,9 @@ Task<Result<std::optional<KeyspaceId>>> Databases::find(KeyspaceId chosen, time:
     co_return known(chosen);
 }
 
-// After a lost race or a lost answer, the next round finds the keyspace. A plan is refused if one
-// of its nodes has begun to leave.
+// The loop handles three cases. Another node may have created the keyspace first, or the answer may
+// have been lost; the next round then finds it. And the directory refuses a plan if one of its
+// nodes has begun to leave; the next round then makes a new plan.
 Task<Result<KeyspaceId>> Databases::find_or_make(KeyspaceId chosen, time::Budget budget) {
     constexpr int kPlansMax = 3;
     Error last;

@@ -1,7 +1,9 @@
-// The databases of service/database.h: which keyspaces they are, and how they are created.
+// Maps the numbered databases of Redis (service/database.h) to keyspaces, and creates the keyspace
+// of a database at its first write.
 //
-// A client that has selected one holds an alias for the id of its keyspace: the keyspace may not
-// exist yet, and a dropped one comes back under another id. Each request looks it up again.
+// A client that has selected a database holds an alias in place of a keyspace id, because the
+// keyspace may not exist yet, and one that is dropped comes back under another id. Each request
+// resolves the alias again.
 #pragma once
 
 #include "clock/durable_clock.h"

@@ -7,7 +7,8 @@ namespace distkv::node {
 
 namespace {
 
-constexpr auto kStopNotice = 2s;    // With the grace period, less than the ten seconds of a stop.
+// With the grace period, this stays below the ten seconds after which a container is killed.
+constexpr auto kStopNotice = 2s;
 constexpr auto kDrainNotice = 15s;  // Clients that are still here are then told again.
 constexpr auto kSuccessorsEvery = 250ms;
 
@@ -80,7 +81,8 @@ void close_connections_to(resp::RespService& service, KeyspaceId id) {
     for (const auto& [number, session] : service.sessions().by_id) {
         resp::Connection& client = session->client();
         if (client.selected.contains(id) || (client.keyspace && client.keyspace->id == id)) {
-            client.permit = commands::Permit({}, {});  // It may run until it next waits.
+            // The connection may run on until it next waits, so it loses its rights at once.
+            client.permit = commands::Permit({}, {});
             client.hang_up();
         }
     }
@@ -103,7 +105,8 @@ Task<void> follow_renames(Running& running) {
             }
             names[id] = keyspace.name;
             close_connections_to(running.service, id);
-            // After a crash the node would serve the old name, until it has caught up.
+            // The rename is flushed, or after a crash the node would serve the old name until it
+            // has caught up.
             if (running.world.is_first_reactor()) {
                 running.host.flush_soon(directory::kDirectoryGroup);
             }

@@ -6,12 +6,12 @@
 
 namespace distkv::node {
 
-// Runs as long as the node. A drained node goes for good, so its clients are sent to the nearest
-// other region if their own has no other node.
+// Runs as long as the node does. A drained node leaves permanently, so its clients are sent to the
+// nearest other region if their own region has no other node.
 Task<void> redirect_clients_when_drained(Running& running);
 
-// Returns when the clients have moved, or after two seconds. A stopped node comes back and its
-// clients would not, so they are only sent to nodes of the same region.
+// Returns when the clients have moved, or after two seconds. They are sent only to nodes of the
+// same region, because they would not return from another region when this node has restarted.
 Task<void> redirect_clients_before_stop(Running& running);
 
 // Closes the connections that have used a keyspace when that is renamed, since their rights are

@@ -46,7 +46,8 @@ public:
 private:
     using Name = std::pair<KeyspaceId, Bytes>;
 
-    // It scans the replica here. The coordinator would ask later partitions too, and wake them.
+    // Scans the local replica directly. A scan through the coordinator would continue into the
+    // following partitions, and wake them.
     Task<Result<void>> look_at(GroupId group, std::set<Name>& found) {
         const partition::GroupState state =
             CO_TRY(node_.partitions.replicas.here(group)).machine.now().state;

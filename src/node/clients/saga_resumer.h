@@ -1,4 +1,4 @@
-// Resumes the sagas of the partitions whose home this node leads, if no other runner moves them.
+// Resumes the sagas whose runner has gone, in the partitions whose home this reactor leads.
 // A saga that cannot go on is *parked*: status names it, and it is retried only now and then.
 #pragma once
 
@@ -6,7 +6,7 @@
 
 namespace distkv::node {
 
-// Runs until cancelled. It asks no partition that has no running saga.
+// Runs until cancelled. It reads only partitions with a running saga, so idle ones stay asleep.
 Task<void> resume_sagas(Running& node);
 
 // Counts the sagas of those partitions that have not ended.

@@ -24,7 +24,8 @@ std::size_t memory_of(const crdt::KeyState& cells) {
 
 }  // namespace
 
-// The first stamp is random, so that the versions of other nodes and starts do not match.
+// The first timestamp is random, so that a version that a client has from another node, or from
+// before a restart, matches no key here.
 Scratch::Scratch(World& world)
     : world_(world),
       interpreter_([&world] { return world.mono_now(); }),
@@ -75,7 +76,8 @@ Result<model::Reply> Scratch::run(const model::Context& context, std::span<const
     while (!unswept.empty()) {
         const model::Op reap{std::move(unswept.back()), model::Reap{}};
         unswept.pop_back();
-        static_cast<void>(evaluate({.ops = {reap}}, unswept));  // What is left only takes room.
+        // If this fails, the leftover elements only take up memory.
+        static_cast<void>(evaluate({.ops = {reap}}, unswept));
     }
     for (; bytes_ > kBytesMax; ++evicted_) {
         erase(entries_.find(*by_use_.front()));
@@ -164,7 +166,7 @@ crdt::Type Scratch::type_of(const Entry& entry) const {
     return crdt::type_at(entry.core, crdt::header_of(entry.core), Hlc::at(world_.wall_now()));
 }
 
-// A page has whole slots, and a cursor is the word of a place.
+// A page always ends at the boundary of a slot, so the cursor needs to name only the next slot.
 service::ScanPage Scratch::scan(KeyspaceId keyspace, service::ScanFrom from) {
     service::ScanPage page;
     SlotId slot{from.is_anywhere ? rng_.below(model::kSlots)

@@ -1,5 +1,6 @@
-// The keys of the level `none`. They live in this node's memory, apart from the keyspace's other
-// keys, and nothing is logged. When the table is full, the least recently used keys go.
+// Holds the keys of the consistency level `none`. They live only in this node's memory, separate
+// from the keyspace's other keys, and are never logged or replicated. When the table is full, the
+// least recently used keys are evicted.
 #pragma once
 
 #include <list>
@@ -18,7 +19,7 @@ public:
 
     explicit Scratch(World& world);
 
-    // These are as those of service::Keys and service::Scans, but never wait.
+    // These work like their counterparts in service::Keys and service::Scans, but never wait.
     Result<model::Reply> run(const model::Context& context, std::span<const model::Op> ops,
                              std::span<const model::Watched> watched = {});
     service::ScanPage scan(KeyspaceId keyspace, service::ScanFrom from);
@@ -61,7 +62,8 @@ private:
     World& world_;
     lua::Interpreter interpreter_;
     base::Rng rng_;
-    // Stamps only count the writes. They are far below any time, so they mean nothing to a session.
+    // The timestamp of the last write. It is a mere counter, far below any real time, so it never
+    // advances a client's session.
     model::Dot last_;
     KeyspaceId keyspace_;  // Of the running request.
     Entries entries_;

@@ -19,7 +19,8 @@ model::Context in_keyspace(model::Context context, KeyspaceId keyspace) {
     return context;
 }
 
-// The command that an operation most likely comes from.
+// Returns the name of the command that an operation most likely comes from. Several commands share
+// an action, and the operation does not record which of them it was.
 std::string command_behind(const model::Action& action) {
     constexpr std::string_view kNames[] = {
         "GET",         "STRLEN", "GETRANGE", "EXISTS", "SET",    "APPEND", "SETRANGE", "INCRBY",
@@ -63,7 +64,7 @@ txn::Snapshot& ServedSnapshot::snapshot_in(KeyspaceId holder) {
                      : snapshot_.emplace(parts_, holder, partition::end_of_tick(as_of_));
 }
 
-// The partitions refuse a later command's key that is in another child.
+// If a later command has a key of another child, the partitions refuse it.
 Task<Result<model::Reply>> ServedSnapshot::run(std::vector<model::Op> ops, time::Budget budget) {
     txn::Snapshot& snapshot = snapshot_in(CO_TRY(holder_of(state_, keyspace_, ops)));
     co_return co_await snapshot.run(std::move(ops), budget);
@@ -183,7 +184,8 @@ Task<Result<std::unique_ptr<service::Snapshot>>> ServedKeys::begin(model::Contex
         co_return consistency::needs_primary("BEGIN");
     }
     Hlc as_of = std::max(parts_.now(), context.seen);
-    // With commit-wait, every write that has been answered is stamped below the true time.
+    // With commit-wait, every acknowledged write has a timestamp below true time. The snapshot must
+    // not be earlier than that, or it could miss such a write.
     const auto waits = [this](KeyspaceId id) {
         return parts_.state().find(id) != nullptr && parts_.state().find(id)->commit_wait;
     };
@@ -209,7 +211,8 @@ Task<Result<model::PastPage>> ServedKeys::versions(model::Context context, Bytes
 
 // ---- Recording
 
-// A request may come here several times. Its first write stands for it, or else its first read.
+// Notes which command the explanation is about. One request of a client may pass here several
+// times. It is named after its first write, or after its first read if it has no write.
 void ServedKeys::note_subject(const model::Context& context, std::span<const Op> ops) {
     model::Subject& subject = context.explanation->subject;
     const auto write = std::ranges::find_if(ops, model::writes, &Op::action);
@@ -310,7 +313,8 @@ Task<Result<Hlc>> ServedScans::flush(model::Context context) {
     co_return Hlc{};
 }
 
-// Once a database is created, a waiting listener gets its events from the beginning.
+// If the database does not exist yet, this returns empty pages with a position before any write. So
+// a waiting listener gets all events once the database is created.
 Task<Result<model::EventPage>> ServedScans::listen(model::EventQuery query) {
     if (const auto keyspace = parts_.databases.known(query.keyspace)) {
         query.keyspace = *keyspace;
@@ -374,7 +378,8 @@ Task<Result<void>> ServedCluster::change_settings(std::vector<model::SettingChan
     co_return co_await catch_up(budget);
 }
 
-// An attempt that was not answered may have happened, whatever a later one was told.
+// Reports kRetry as kUnknown: the directory's client retries, and an earlier attempt that got no
+// answer may have taken effect, whatever the last attempt was told.
 Task<Result<void>> ServedCluster::submit(directory::Command command, time::Budget budget) {
     const auto done = co_await parts_.directory.submit(std::move(command), budget);
     if (done) {
@@ -388,7 +393,8 @@ Task<Result<void>> ServedCluster::catch_up(time::Budget budget) {
     if (!co_await parts_.directory.catch_up(budget)) {
         co_return fail(Errc::kUnknown, "this node does not hear the metadata group");
     }
-    // The question arrives behind the change, so all connections of this node then have it.
+    // Messages between reactors arrive in order. So once each reactor has answered this empty
+    // question, it has received the change, and all connections of this node see it.
     static_cast<void>(co_await reactors_.ask_all([](ServedCluster&) { return true; }));
     co_return Result<void>();
 }

@@ -28,7 +28,7 @@ struct ServedParts {
     Databases databases;
 
     [[nodiscard]] const directory::State& state() const { return directory.copy().state(); }
-    // Returns the time of the wall clock, or the latest stamp of this reactor if that is ahead.
+    // Returns the time of the wall clock, or this reactor's latest timestamp if that is later.
     [[nodiscard]] Hlc now() const {
         return std::max(Hlc::at(txn.clock.stamping_wall()), txn.clock.last());
     }
@@ -56,7 +56,7 @@ public:
     Result<std::vector<service::ServedSlots>> slot_map(KeyspaceId keyspace) override;
     std::optional<service::Member> led_elsewhere(KeyspaceId keyspace, SlotId slot) override;
     std::string region_of(NodeId node) override;
-    // For a place without a region, returns the nearest region.
+    // If the name is a place where the cluster has no region, this returns the nearest region.
     Result<service::Region> find_region(ByteView name) override;
     service::Region region_of_client(ByteView address) override;
     bool was_dropped(KeyspaceId chosen, model::Origin origin) override;
@@ -88,8 +88,8 @@ public:
                                            std::uint64_t versions_max) override;
 
 private:
-    // These call their namesakes above with an explanation, for a request that the recorder has
-    // chosen although its client has not asked for one.
+    // These call run() and run_each() with an explanation attached, for a request that the recorder
+    // has chosen although its client has not asked for one.
     Task<Result<model::Reply>> record_run(model::Context context, std::vector<model::Op> ops,
                                           std::vector<model::Watched> watched);
     Task<std::vector<Result<model::Done>>> record_run_each(model::Context context,
@@ -161,8 +161,8 @@ private:
     world::Counterparts<ServedCluster> reactors_{parts_.world, *this};
 };
 
-// What clients are told about regions, by this node's copy of the directory and by what nodes say
-// of themselves.
+// Tells clients about regions. The answers come from this node's copy of the directory and from the
+// probes.
 
 class ServedRegions final : public service::Regions {
 public:

@@ -20,7 +20,8 @@ using service::Spread;
 
 namespace {
 
-// A majority of the voters has each write. Those on their way out may have been among them.
+// Returns how many replicas of the branch are certain to keep an acknowledged write. A majority of
+// the voters has it, but the voters that are being removed may have been part of that majority.
 std::uint64_t copies_in(const directory::Branch& branch) {
     std::int64_t voters = 0;
     std::int64_t leaving = 0;
@@ -60,12 +61,10 @@ Result<service::Keyspace> ServedTopology::find_keyspace(ByteView name) {
     }
     if (!found || directory.find(*found)->state != directory::KeyspaceState::kLive ||
         name.starts_with(directory::kViewPrefix)) {
-        return fail(Errc::kNotFound,
-                    "there is no keyspace '" + std::string(name.substr(0, 64)) + "'");
+        return fail(Errc::kNotFound, "there is no keyspace '{}'", name.substr(0, 64));
     }
     if (orphans::listed_by(*directory.find(*found))) {
-        return fail(Errc::kNotFound,
-                    "'" + std::string(name) + "' is closed to clients; use distkv orphans list");
+        return fail(Errc::kNotFound, "'{}' is closed to clients; use distkv orphans list", name);
     }
     return service::Keyspace{.id = *found,
                              .name = std::string(name),
@@ -122,7 +121,8 @@ std::vector<model::SlotRange> ServedTopology::partitions(KeyspaceId chosen) {
     return slots;
 }
 
-// The partition that begins in the middle may have split again, but it keeps that stamp.
+// Returns when the partition with these slots was split, or nullopt if it has not been. The upper
+// half records that time, and keeps it even if it splits again.
 std::optional<Hlc> ServedTopology::split_at(KeyspaceId chosen, model::SlotRange slots) {
     const auto keyspace = parts_.databases.known(chosen);
     const SlotId middle = directory::upper_half(slots).from;
@@ -176,7 +176,8 @@ ByteView ServedTopology::view_of(KeyspaceId keyspace) {
     return found == nullptr ? ByteView() : found->view;
 }
 
-// A node that does not hear the directory cannot know whether replicas have been taken away.
+// A node that does not hear the directory cannot know whether replicas have been removed, so it
+// promises only one copy.
 std::uint64_t ServedTopology::copies_certain(KeyspaceId chosen) {
     if (parts_.probes.leader_of(directory::kDirectoryGroup) == NodeId()) {
         return 1;
@@ -195,7 +196,7 @@ std::uint64_t ServedTopology::copies_certain(KeyspaceId chosen) {
     return copies;
 }
 
-// Returns nullopt for a node that serves no clients: they could not ask it.
+// Returns nullopt for a node without an endpoint for Redis clients, since they could not reach it.
 std::optional<service::Member> ServedTopology::member(NodeId node) {
     const directory::Member* const member = parts_.state().find(node);
     if (member == nullptr) {
@@ -239,7 +240,8 @@ Result<std::vector<service::ServedSlots>> ServedTopology::slot_map(KeyspaceId ch
         };
         add_replicas(home_branch);
         for (const GroupId branch : parts_.state().followers_of(group)) {
-            add_replicas(*parts_.state().find(branch));  // Clients read where they are.
+            // Listed so that clients can read in their own region.
+            add_replicas(*parts_.state().find(branch));
         }
         topology.push_back(std::move(served));
     }
@@ -296,8 +298,8 @@ std::map<std::string, std::size_t> ServedRegions::voters_of(const directory::Bra
     return voters;
 }
 
-// A region has a write for certain if its branch has said so, or if the voters outside of it are
-// no majority.
+// A region certainly has an acknowledged write in two cases: its branch has confirmed it, or the
+// partition spans regions and the voters outside that region are too few for a majority.
 Spread ServedRegions::spread_of(KeyspaceId keyspace, ByteView key, std::uint64_t replicated_to,
                                 model::RegionId writer) {
     keyspace = parts_.databases.known(keyspace).value_or(keyspace);

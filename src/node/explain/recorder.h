@@ -1,7 +1,7 @@
 // Chooses the requests whose steps are recorded, and keeps the latest of them (decision 54).
 //
-// A request cannot know that it will be slow. So the node records them all, up to a number of
-// operations in each second, and keeps those that turn out slow.
+// Whether a request is slow is known only when it ends. So the node records all requests, up to a
+// number of operations in each second, and keeps those that turn out to be slow.
 #pragma once
 
 #include "admin/api/requests.h"
@@ -51,22 +51,24 @@ public:
         credit_ = (options_.per_second + world_.reactor_count() - 1) / world_.reactor_count();
         diverts_get_ = wants_sample_ = credit_ > 0;
     }
-    // Whether to record a request. The node's own have no client.
+    // Returns whether to record a request. The node's own requests, which have no client, never
+    // are.
     bool takes(const model::Context& context, std::size_t ops) {
         const bool is_taken = credit_ >= ops && ops > 0 && !context.client.name.empty();
         credit_ -= is_taken ? ops : 0;
         return is_taken;
     }
-    // A GET from memory makes no request, and is never slow. One in each second is turned into a
-    // request, so that it can be the sample.
+    // A GET that is served from memory bypasses the recorder. So that such GETs can still be
+    // sampled, this returns true once in each second, and that GET takes the normal path.
     bool diverts_get() { return wants_sample_ && std::exchange(diverts_get_, false); }
 
-    // Keeps the request if there is a reason to, without the texts of its errors: they may name
-    // keys. Returns it whole if its client has asked for that.
+    // Keeps the request if it was slow, sampled or asked for. The kept copy lacks the texts of
+    // errors, because they may name keys. If the client has asked for an explanation, the complete
+    // request is also returned.
     std::optional<KeptRequest> finish(service::Recording recording);
 
     [[nodiscard]] std::vector<KeptRequest> find(const admin::ListRequests& wanted) const;
-    // Removes the oldest of those that wait for the collector, and returns them.
+    // Removes and returns the oldest requests that have not been sent to the collector yet.
     std::vector<KeptRequest> take_unsent(std::size_t most);
 
     struct Counts {

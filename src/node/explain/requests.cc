@@ -1,6 +1,7 @@
 #include "node/explain/requests.h"
 
 #include <iterator>
+#include <ranges>
 
 #include "node/explain/waterfall.h"
 
@@ -12,15 +13,13 @@ namespace {
 
 constexpr Duration kKeptListedWithin = std::chrono::seconds(1);
 constexpr Duration kCollectorTimeout = std::chrono::seconds(5);
-constexpr std::size_t kRequestsOfAnExport = 16;  // Clients wait while their JSON is made.
+// Small, because encoding the JSON blocks the reactor.
+constexpr std::size_t kRequestsOfAnExport = 16;
 
 Task<std::vector<KeptRequest>> kept_by_node(Running& running, ListRequests wanted) {
     const auto find = [wanted](Running& there) { return there.served.recorder().find(wanted); };
     auto each = co_await running.reactors.ask_all(find);
-    std::vector<KeptRequest> all;
-    for (auto& some : each) {
-        std::ranges::move(some, std::back_inserter(all));
-    }
+    auto all = each | std::views::join | std::views::as_rvalue | std::ranges::to<std::vector>();
     keep_newest(all, wanted.limit);
     co_return all;
 }
@@ -146,8 +145,7 @@ Task<Result<void>> Requests::post(std::string body) {
                                  .body = std::move(body),
                                  .is_json = true};
     const admin::HttpCallResult said = CO_TRY(co_await admin::http_call(
-        running_.world, std::move(question),
-        time::Budget::starting(running_.world.mono_now(), kCollectorTimeout)));
+        running_.world, std::move(question), running_.world.budget(kCollectorTimeout)));
     if (said.status / 100 != 2) {
         co_return fail(Errc::kRetry, "the collector says {}", said.status);
     }

@@ -57,7 +57,7 @@ std::string_view reason_for(Choice choice, bool writes) {
     std::unreachable();
 }
 
-// The words for a step of a replica or a driver.
+// Returns the layer, the decision and the reason for a step of a replica or a transaction.
 WaterfallStep words_for(const Step& step) {
     switch (step.kind) {
         case StepKind::kAsked:
@@ -161,16 +161,17 @@ public:
 private:
     // The rows of one depth, while they are added.
     struct Level {
-        Span left;  // What earlier rows have left of their parent's time.
+        Span left;  // The part of the parent's time that earlier rows have not used.
         std::optional<std::size_t> parent = {};
     };
 
-    // Adds a row, cut to fit. Returns the level of the rows within it.
+    // Adds a row whose span is clipped to the time that is left. Returns the level for its
+    // children.
     Level add(Level& level, WaterfallStep row, NodeId node, Span span = {}, Hlc at = {}) {
         const std::uint64_t end = std::max(level.left.from_us, level.left.until_us);
         span.from_us = std::clamp(span.from_us, level.left.from_us, end);
         span.until_us = std::clamp(span.until_us, span.from_us, end);
-        if (!level.parent) {  // It takes the gap before it, which no parent can.
+        if (!level.parent) {  // A top-level row has no parent to absorb a gap before it.
             span.from_us = level.left.from_us;
         }
         level.left.from_us = span.until_us;
@@ -306,12 +307,13 @@ private:
             (row.layer == "transaction" && step.kind != StepKind::kAppended)) {
             light_us = std::max(light_us, to_majority(step));
         }
-        // An abort covers the whole attempt, whose earlier steps have taken their share.
+        // The span of an abort covers the whole attempt; add() clips what earlier steps have used.
         set_light(add(level, std::move(row), step.node, step.span, step.at), light_us);
     }
 
-    // A step that was faster has not crossed that distance: a lease has served, or the regions do
-    // not lie where their names say.
+    // Records how much of a row's time light needs for the distance. A step that took less than
+    // that has not crossed the distance: it was served under a lease, or the regions are not where
+    // their names say. Its share is then 0.
     void set_light(const Level& within, std::uint64_t light_us) {
         WaterfallStep& row = rows_[*within.parent];
         row.light_us = light_us <= row.own_us ? light_us : 0;
@@ -327,7 +329,8 @@ private:
             2 * share_ * static_cast<double>(time::to_micros(way.value_or(Duration()))));
     }
 
-    // The round trip to the nearest majority of the group. Only a global one spans regions.
+    // Returns the round trip of light to the nearest majority of the group's voters. It is 0 unless
+    // the partition is global, since only then do the voters span regions.
     [[nodiscard]] std::uint64_t to_majority(const Step& step) const {
         std::vector<std::uint64_t> trips;
         if (const directory::Branch* const branch = directory_.find(step.group)) {
@@ -402,7 +405,7 @@ Json attribute(const char* key, std::string_view text) {
     return Json::Object{{"key", key}, {"value", Json::Object{{"stringValue", text}}}};
 }
 
-// The encoding has 64-bit numbers as text.
+// OTLP's JSON encodes 64-bit numbers as strings.
 Json attribute(const char* key, std::uint64_t number) {
     return Json::Object{{"key", key},
                         {"value", Json::Object{{"intValue", std::to_string(number)}}}};
@@ -418,7 +421,8 @@ Json list_of_one(Json::Object item) {
 
 void add_spans(const KeptRequest& request, const admin::Waterfall& waterfall, Json::Array& spans) {
     const std::string trace = hex_of(request.parent ? request.parent->trace : request.id);
-    std::uint64_t last_id = request.id[1] / 2;  // So no id wraps around to 0, which means none.
+    // Halved, so that no id wraps to 0, which means none.
+    std::uint64_t last_id = request.id[1] / 2;
     const auto span = [&](std::uint64_t parent, std::uint64_t start_us, std::uint64_t took_us) {
         const std::uint64_t from_us = request.began.micros() + start_us;
         return Json::Object{{"traceId", trace},

@@ -1,8 +1,8 @@
 // Puts the steps of a request in words: what each layer has decided and why, how long that took,
 // and how much of the time light needs in fibre.
 //
-// Each microsecond of the request counts for exactly one step. The time before an attempt is the
-// router's, and the time after the last one is the reply's.
+// Each microsecond of the request counts for exactly one step. The time before an attempt is
+// attributed to the router, and the time after the last attempt to the reply.
 #pragma once
 
 #include "directory/state.h"

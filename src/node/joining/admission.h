@@ -1,4 +1,4 @@
-// What a node needs to let others in. See docs/decisions/0035-safe-by-default.md.
+// What a node needs to admit new nodes to its cluster. See docs/decisions/0035-safe-by-default.md.
 #pragma once
 
 #include "base/prelude.h"
@@ -9,7 +9,7 @@ class Keyring;
 
 inline constexpr const char* kSecretFile = "secret";  // In the data directory.
 
-// Every member has the same, from the node that let it in.
+// All members have the same secrets. A new node gets them from the node that admits it.
 struct ClusterSecrets {
     std::string secret;  // Signs tokens (token.h), and proves membership when nodes meet.
     // The authorities that sign the certificates of nodes, as PEM. Empty if they have no TLS, or if
@@ -24,11 +24,12 @@ struct ClusterSecrets {
 struct Admission {
     ClusterSecrets secrets;
     Keyring* keyring = nullptr;  // Null without TLS. It must outlive the node's threads.
-    // Returns what nobody can predict. If null, the world's generator is used, as in a simulation.
+    // Returns an unpredictable secret. If it is null, as in a simulation, the world's generator is
+    // used.
     std::function<std::string()> draw_secret = nullptr;
     // New nodes need a certificate from their operator before they can ask to join.
     bool needs_certificate = false;
-    // The setting client_tls.verify, which they should share.
+    // The value of the setting client_tls.verify, which new nodes should use too.
     std::string verifies_clients = "off";
 };
 

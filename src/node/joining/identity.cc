@@ -41,7 +41,7 @@ bool is_sound(const Identity& identity) {
            std::ranges::all_of(member.seats, is_seat);
 }
 
-// ---- Reading. Missing parts are read as empty: decode_identity() compares the whole.
+// ---- Reading. It is lenient, because decode_identity() encodes the result again and compares it.
 
 std::string_view take_until(std::string_view& text, char end) {
     const std::string_view taken = text.substr(0, text.find(end));
@@ -96,11 +96,11 @@ Result<void> check(const Identity& identity, const Settings& settings) {
                 ? ": its program is too old; use a later one"
                 : " (cluster.feature_level_max); use " + std::to_string(member.feature_level));
     }
-    const auto other = [&settings](const std::string& name, const std::string& is,
-                                   const std::string& said) {
-        return fail(Errc::kInvalid, settings.data + " belongs to a node of " + name + " " + is +
-                                        ", and the settings say " + said + "; use " + is +
-                                        ", or an empty directory for a new node");
+    const auto other = [&settings](ByteView name, ByteView is, ByteView said) {
+        return fail(Errc::kInvalid,
+                    "{0} belongs to a node of {1} {2}, and the settings say {3}; use {2}, or an "
+                    "empty directory for a new node",
+                    settings.data, name, is, said);
     };
     if (!settings.cluster_name.empty() && settings.cluster_name != member.cluster_name) {
         return other("cluster", member.cluster_name, settings.cluster_name);
@@ -149,10 +149,8 @@ std::string encode(const Identity& identity) {
                                    base::hex(Bytes(drawn.begin(), drawn.end())));
     if (identity.member) {
         const Membership& member = *identity.member;
-        text += fmt::format("cluster {} {}\n", member.cluster, member.cluster_name);
-        text += "node " + to_string(member.node) + "\n";
-        text += "region " + member.region + "\n";
-        text += "feature_level " + std::to_string(member.feature_level) + "\n";
+        text += fmt::format("cluster {} {}\nnode {}\nregion {}\nfeature_level {}\n", member.cluster,
+                            member.cluster_name, member.node, member.region, member.feature_level);
         text += member.is_locked ? "locked\n" : "";
         for (const control::Seat& seat : member.seats) {
             text += fmt::format("seat {} {} {}\n", seat.node, seat.replica, seat.endpoint);

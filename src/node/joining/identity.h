@@ -40,8 +40,9 @@ struct Membership {
     NodeId node;
     std::string region;
     std::uint64_t feature_level = 1;
-    // Its cluster asked for a password when this node last ran on loopback only, or `insecure`. A
-    // node that has never run so is locked too. Only a locked node may listen to other machines.
+    // Whether the node may listen to other machines. That is safe only if the cluster requires a
+    // password. So this is true if the cluster required one when the node last ran on loopback only
+    // or with `insecure`, and also if the node has never run in either way.
     bool is_locked = false;
     // The nodes that it heard of when it joined, so that it finds a peer after a restart.
     std::vector<control::Seat> seats;

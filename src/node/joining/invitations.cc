@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kInvitingNodesMax = 5;
 constexpr std::size_t kJoinTokensMax = 1000;
 
-// The directory has this until the token expires.
+// The record of a token, which the directory keeps until the token expires.
 struct TokenRecord {
     std::string made_by = {};
     std::uint64_t uses = 0;
@@ -25,7 +25,8 @@ struct TokenRecord {
     }
 };
 
-// Changes the record of a token. If there is none, `edit` gets `blank`, which lasts until then.
+// Changes the record of a token. If there is none yet, `edit` gets `blank`, and the new record
+// expires at `until`.
 Task<Result<void>> edit_token(SecretsKeeper& keeper, std::string id, TokenRecord blank,
                               WallTime until, time::Budget budget,
                               std::function<Result<void>(TokenRecord&, bool is_new)> edit) {
@@ -155,7 +156,7 @@ Task<Result<void>> use_token(const Gate& gate, std::string token, std::string in
         co_return Result<void>();
     }
     const auto use = [&](TokenRecord& record, bool /*is_new*/) -> Result<void> {
-        // This node may not have taken a new secret yet.
+        // The secret may just have been replaced, and this node may still be using the old one.
         if (const std::string newest = admin::SecretsState(keeper.settings()).trust.secret;
             !newest.empty()) {
             static_cast<void>(TRY(verify_join_token(token, newest)));

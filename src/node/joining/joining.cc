@@ -183,7 +183,8 @@ Task<Result<JoinAnswer>> admit(const Gate& gate, const JoinRequest& request, adm
     } else if (ask.needs_authority) {
         secrets = keeper.admission().secrets;
     }
-    // Those who are members when the authority is recorded count as its signers.
+    // The nodes that are members when the authority is first recorded count as holders of its key.
+    // This node would not have the key, so it must join later.
     if (secrets.authority.empty() && keeper.may_record() &&
         !keeper.admission().secrets.authority.empty()) {
         co_return fail(Errc::kRetry, "the cluster has not recorded its authority yet");
@@ -212,7 +213,7 @@ Task<Result<CertifyAnswer>> certify_joiner(const Gate& gate, const CertifyReques
         return {};
     };
     CO_TRY(co_await keeper.change(check_joins, call.turn.budget));
-    std::string certificate = CO_TRY(co_await keeper.certify(asked.request));
+    std::string certificate = CO_TRY(co_await keeper.ask_signers(asked.request));
     const Keyring::Certificate made = CO_TRY(keeper.admission().keyring->describe(certificate));
     const auto record = [&]() -> Result<SecretsKeeper::Changes> {
         static_cast<void>(TRY(check_joins()));
@@ -251,8 +252,7 @@ Task<Result<std::string>> ask_until_answered(World& world, std::vector<std::stri
         const std::string& endpoint = endpoints[n % endpoints.size()];
         const Duration patience = std::min(kJoinAttemptTimeout, budget.left(world.mono_now()));
         question.endpoint = endpoint;
-        const auto said = co_await admin::http_call(
-            world, question, time::Budget::starting(world.mono_now(), patience));
+        const auto said = co_await admin::http_call(world, question, world.budget(patience));
         if (said && said->status == 200) {
             co_return said->body;
         }

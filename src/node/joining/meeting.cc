@@ -33,9 +33,8 @@ Task<Result<void>> meet_at(const SecretsKeeper& keeper, const Meeting& meeting,
     control::DirectoryClient& directory = keeper.parts().directory;
     const MeetRequest request{to_string(meeting.cluster), keeper.secret(),
                               seat_infos(directory.addresses().seats())};
-    const admin::HttpCallResult said =
-        CO_TRY(co_await admin::http_call(world, admin::question_for(kMeet, request, endpoint),
-                                         time::Budget::starting(world.mono_now(), kMeetTimeout)));
+    const admin::HttpCallResult said = CO_TRY(co_await admin::http_call(
+        world, admin::question_for(kMeet, request, endpoint), world.budget(kMeetTimeout)));
     const auto answer = admin::answer_in(kMeet, said);
     const auto seats = answer ? seats_of(answer->seats) : std::unexpected(answer.error());
     if (!seats) {

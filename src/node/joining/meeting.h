@@ -1,7 +1,7 @@
-// How members of a cluster find each other again after they have moved. They use HTTP, because an
-// operator can give a node that knows no peer's address an HTTP endpoint (`join`). The request POST
-// /v1/cluster/meet and its answer both say where nodes are. They do not need the directory, which
-// may have no majority just then.
+// Lets the members of a cluster find each other again after their addresses have changed. They use
+// HTTP, because the setting `join` gives a node HTTP endpoints even when it knows no valid address
+// of a peer. The request POST /v1/cluster/meet and its answer each list the addresses that the
+// sender knows. The exchange does not need the directory, which may have no majority just then.
 #pragma once
 
 #include "admin/api/operation.h"
@@ -33,7 +33,7 @@ struct Meeting {
     std::vector<std::string> endpoints;  // The nodes to ask; may be empty.
 };
 
-// Both sides show the cluster's secret. The keeper has that, and must outlive the route.
+// The caller must present the cluster's secret. The keeper holds it, and must outlive the route.
 http::HttpRoute meet_route(Meeting meeting, const SecretsKeeper& keeper);
 
 // Keeps asking the endpoints until this node has caught up with the directory.

@@ -55,7 +55,8 @@ Result<JoinToken> verify_join_token(std::string_view token, std::string_view sec
                     "older than this one's secrets; `distkv cluster add` makes one");
     }
     JoinToken said{fingerprint_in(token), WallTime(Duration(expires))};
-    body >> said.uses >> said.serial;  // At the end of the text this changes nothing.
+    // A token of release 1.0 ends before these, so they keep their defaults.
+    body >> said.uses >> said.serial;
     return said;
 }
 

@@ -1,4 +1,4 @@
-// The token that lets new nodes join: one, unless it says otherwise, and only until it expires.
+// A join token admits new nodes to a cluster until it expires. By default it admits one node.
 //
 //     FINGERPRINT.SIGNED    or, in a cluster whose ports for clients have no TLS, SIGNED
 //
@@ -18,16 +18,17 @@ struct JoinToken {
     std::string fingerprint;
     WallTime expires;
     std::uint64_t uses = 1;
-    // Tells tokens apart. Without it the token has the form of release 1.0, which counts no uses.
+    // Makes each token unique. If it is empty, the token has the form of release 1.0, whose uses
+    // are not counted.
     std::string serial = {};
 
     [[nodiscard]] std::string signed_with(std::string_view secret) const;
 };
 
-// Empty if the token has none.
+// Returns the fingerprint of the authority, or an empty text if the token has none.
 std::string fingerprint_in(std::string_view token);
 
-// Returns a name for the token that is no secret.
+// Returns an id for the token. It is a digest, so it can be shown without revealing the token.
 std::string id_of_token(std::string_view token);
 bool is_token_id(std::string_view text);
 

@@ -8,7 +8,7 @@ using model::RegionId;
 
 namespace {
 
-// One report may be lost. A region that is missing for longer begins again.
+// A single lost report must not reset a region's period of keeping up, but a longer gap does.
 constexpr Duration kSunGapMax = std::chrono::seconds(5);
 constexpr Duration kSunMemoryMax = std::chrono::minutes(10);
 
@@ -47,8 +47,9 @@ RegionId better_by_load(RegionId home, const SunObservation& seen) {
 
 }  // namespace
 
-// Among many reads, the sample of some seconds may have few writes or none. Such noise must not
-// restart the patience, so the writes of several looks are added up. Only their ratios matter.
+// The writes are sampled, so among many reads a few seconds may show few writes or none. Such noise
+// must not restart the waiting time before a move, so the writes of several observations are added
+// up. The sums need no scaling, because only their ratios matter.
 SunObservation HomeChooser::with_recent_writes(SunObservation seen, Duration span) {
     writes_.emplace_back(seen.now, std::exchange(seen.writes_per_s, {}));
     while (seen.now - writes_.front().first > std::min(span, kSunMemoryMax)) {

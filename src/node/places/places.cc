@@ -26,6 +26,8 @@ bool has_ledger(const Running& node) {
                                [](const auto& at) { return !at.second.pins.empty(); });
 }
 
+// Opens a new child keyspace, unless its parent already has a key with the child's prefix. The
+// child would hide that key.
 Task<Result<void>> open_child(Running& node, KeyspaceId child) {
     const directory::Keyspace* const found = node.directory.state().find(child);
     if (found == nullptr) {
@@ -37,16 +39,222 @@ Task<Result<void>> open_child(Running& node, KeyspaceId child) {
     // Clients of the parent reach the child as soon as it opens. They have not waited for its
     // creation, and expect their writes to be as safe as those before.
     if (!has_key) {
-        co_await admin::await_standbys(
-            node.world, node.directory.state(), node.probes, name,
-            time::Budget::starting(node.world.mono_now(), time::kDefaultTimeout));
+        co_await admin::await_standbys(node.world, node.directory.state(), node.probes, name,
+                                       node.world.budget(time::kDefaultTimeout));
     }
     const directory::OpenChild command{child, has_key && !MUTANT(child_opens_without_a_search)};
-    static_cast<void>(CO_TRY(co_await node.directory.submit(
-        command, time::Budget::starting(node.world.mono_now(), time::kDefaultTimeout))));
+    static_cast<void>(
+        CO_TRY(co_await node.directory.submit(command, node.world.budget(time::kDefaultTimeout))));
     node.world.log().info(has_key ? "prefix_has_keys" : "prefix_opened", {{"keyspace", child}});
     co_return Result<void>();
 }
+
+// ---- Confirming a pin
+//
+// When a pin becomes narrower, each node confirms that it obeys it, also after a crash. The steps
+// depend on whether the node is inside the new pin (decision 51):
+//
+//     inside    replicas have logged the policy ──► directory flushed ─────────────► ConfirmPin
+//     outside   replicas are gone ──► directory flushed ──► store, log rewritten ──► ConfirmPin
+
+constexpr Duration kLookAtDiskEvery = std::chrono::milliseconds(50);
+
+bool has_logged(const Running& node, KeyspaceId keyspace, std::uint64_t policy_version) {
+    return std::ranges::all_of(node.store.machines(), [&](const auto& at) {
+        const partition::GroupState& state = at.second->now().state;
+        const directory::Branch* const branch = node.directory.state().find(at.first);
+        return state.keyspace != keyspace || branch == nullptr ||
+               directory::has_lost_majority(*branch) ||
+               state.policy_version >= policy_version + branch->own_versions();
+    });
+}
+
+// Returns whether this reactor may still hold data of the keyspace. It asks the log, which also
+// knows replicas that are lost or half destroyed. A group that the directory no longer lists may
+// have belonged to any keyspace, so it counts too.
+bool may_have_replica(const Running& node, KeyspaceId keyspace) {
+    const directory::State& state = node.directory.state();
+    const auto is_of_it = [&](GroupId group) {
+        const directory::Branch* const branch = state.find(group);
+        return group != directory::kDirectoryGroup &&
+               (branch == nullptr || branch->keyspace == keyspace ||
+                state.find(branch->keyspace)->source == keyspace);
+    };
+    return std::ranges::any_of(node.host.log().groups(), is_of_it) ||
+           std::ranges::any_of(state.branches_on(node.world.node()), is_of_it);
+}
+
+// The rows and records of a destroyed replica stay in the files until those are rewritten.
+Task<Result<void>> rewrite_disk(Running& node, KeyspaceId keyspace) {
+    node.world.log().info("rewriting_disk_for_pin", {{"keyspace", keyspace}});
+    static_cast<void>(CO_TRY(
+        co_await node.served.scans().flush({.keyspace = keyspace, .level = model::Level::kNone})));
+    // Entries of the slow log do not name their keyspace, so all are dropped.
+    node.service.statistics().slow.entries.clear();
+    CO_TRY(co_await node.store.engine().flush());
+    CO_TRY(co_await node.store.engine().compact({}));
+    node.host.renew_log();
+    while (node.host.log().is_renewing()) {
+        co_await node.world.sleep_for(kLookAtDiskEvery);
+    }
+    co_return Result<void>();
+}
+
+// Makes this node's copy of the directory durable. Otherwise the node could restart with an older
+// copy that lacks the pin, although it has confirmed it.
+Task<Result<void>> flush_directory(Running& node) {
+    const multiraft::GroupView* const group = node.host.find(directory::kDirectoryGroup);
+    const std::uint64_t applied = group == nullptr ? UINT64_MAX : group->applied.at.index;
+    const auto budget = node.world.budget(time::kDefaultTimeout);
+    node.host.flush_soon(directory::kDirectoryGroup);
+    while (node.host.flushed(directory::kDirectoryGroup) < applied) {
+        if (budget.spent(node.world.mono_now())) {
+            co_return fail(Errc::kRetry, "the cluster's metadata is not flushed");
+        }
+        co_await node.world.sleep_for(kLookAtDiskEvery);
+    }
+    co_return Result<void>();
+}
+
+Task<Result<void>> confirm_pin(Running& node, KeyspaceId keyspace) {
+    const directory::Keyspace* const found = node.directory.state().find(keyspace);
+    if (found == nullptr || found->pins.empty()) {
+        co_return Result<void>();
+    }
+    const std::uint64_t version = found->pins.back().policy_version;
+    const bool is_inside = node.coordinator.border().admits(node.world.node(), keyspace);
+    const auto is_ready = [=](Running& there) {
+        return is_inside ? has_logged(there, keyspace, version)
+                         : !may_have_replica(there, keyspace);
+    };
+    if (co_await node.reactors.ask_all(is_ready) != std::vector(node.world.reactor_count(), true)) {
+        co_return fail(Errc::kRetry, "a replica here is not ready");
+    }
+    CO_TRY(co_await flush_directory(node));
+    if (!is_inside && !MUTANT(node_confirms_a_pin_uncleaned)) {
+        const auto rewrite = [=](Running& there) { return rewrite_disk(there, keyspace); };
+        for (base::ReactorId each; each.value < node.world.reactor_count(); ++each.value) {
+            CO_TRY(co_await node.reactors.ask(each, rewrite));
+        }
+    }
+    const directory::ConfirmPin command{keyspace, version, node.world.node(),
+                                        Hlc::at(node.clock.stamping_wall())};
+    static_cast<void>(
+        CO_TRY(co_await node.directory.submit(command, node.world.budget(time::kDefaultTimeout))));
+    co_return Result<void>();
+}
+
+// ---- Following the sun
+
+constexpr Duration kLookAtSunEvery = std::chrono::seconds(1);
+constexpr std::uint64_t kKeepsUpWithinUs = 5'000'000;
+
+bool follows_sun(const directory::Keyspace& keyspace) {
+    return keyspace.state == directory::KeyspaceState::kLive && keyspace.sun.is_set() &&
+           !keyspace.sun.is_paused;
+}
+
+bool keeps_up(const Running& node, KeyspaceId id, RegionId region,
+              const admin::RegionReports& reports) {
+    const directory::State& state = node.directory.state();
+    const auto is_fresh = [&](GroupId group) {
+        return std::ranges::any_of(reports, [group](const auto& at) {
+            const auto found = at.second.branches.find(group);
+            return found != at.second.branches.end() && found->second.is_whole &&
+                   found->second.age_us.value_or(UINT64_MAX) < kKeepsUpWithinUs;
+        });
+    };
+    const auto has_voter_there = [&](const directory::Branch& branch) {
+        return std::ranges::any_of(branch.replicas, [&](const auto& at) {
+            const directory::Replica& replica = at.second;
+            return replica.role == directory::Role::kVoter && reports.contains(replica.node) &&
+                   state.find(replica.node)->region == region &&
+                   !node.probes.conditions_of(replica.node).bar_leading();
+        });
+    };
+    const std::vector<GroupId> groups =
+        state.branches_in(id, state.find(id)->regions.empty() ? RegionId{} : region);
+    return !groups.empty() && std::ranges::all_of(groups, [&](GroupId group) {
+        const directory::Branch& branch = *state.find(group);
+        return has_voter_there(branch) && !state.is_paused(branch) &&
+               (branch.is_home() || is_fresh(group));
+    });
+}
+
+SunObservation daylight_of(const Running& node, KeyspaceId id, const admin::RegionReports& reports,
+                           const admin::HotList& heat) {
+    const directory::State& state = node.directory.state();
+    const auto region_of = [&state](NodeId one) {
+        return state.find(one) == nullptr ? RegionId{} : state.find(one)->region;
+    };
+    SunObservation seen{node.world.mono_now(), Hlc::at(node.clock.stamping_wall())};
+    for (const RegionId region : state.find(id)->places()) {
+        if (keeps_up(node, id, region, reports)) {
+            seen.keeping_up.insert(region);
+        }
+    }
+    for (const auto& [from, report] : reports) {
+        for (const auto& [to, us] : report.round_trips_us) {
+            const RegionId one = region_of(from);
+            const RegionId other = region_of(to);
+            std::uint64_t& least =
+                seen.round_trips_us.emplace(std::minmax(one, other), us).first->second;
+            least = std::min(least, us);
+        }
+    }
+    for (const admin::HotSpot& spot : heat.partitions) {
+        const auto home = state.branch_of(id, {spot.first_slot});
+        // A partition that a tag places does not move with the home, so its writes do not count.
+        if (spot.keyspace == state.find(id)->name && home && !spot.via.empty() &&
+            !std::ranges::any_of(state.find(id)->tags, [&](const auto& tag) {
+                return state.branch_of(id, model::slot_of(tag.first)) == home;
+            })) {
+            seen.writes_per_s[region_of(spot.via.front())] += spot.writes_per_s;
+        }
+    }
+    return seen;
+}
+
+// Gathers the observations for each HomeChooser, and submits the moves that it chooses. It runs
+// while this node leads the directory and a keyspace follows the sun.
+Task<void> follow_sun(Running& node, admin::RegionWatch& watch) {
+    const directory::State& state = node.directory.state();
+    const auto all = std::views::values(state.contents().keyspaces);
+    const auto budget = [&node] { return node.world.budget(kLookAtSunEvery); };
+    std::map<KeyspaceId, HomeChooser> choosers;
+    std::map<KeyspaceId, RegionId> announced;  // By dry runs.
+    for (; node.directory.leads_in_term() != 0 && std::ranges::any_of(all, follows_sun);
+         co_await node.world.sleep_for(kLookAtSunEvery)) {
+        const admin::RegionReports reports = co_await watch.ask_all(budget());
+        admin::HotList heat;
+        if (std::ranges::any_of(all, [](const auto& one) { return one.sun.follows_load; })) {
+            heat = co_await watch.ask_for_heat(budget());
+        }
+        std::vector<directory::FollowSun> moves;
+        for (const auto& [id, keyspace] : state.contents().keyspaces) {
+            if (!follows_sun(keyspace) || keyspace.places().empty()) {
+                continue;
+            }
+            const SunObservation seen = daylight_of(node, id, reports, heat);
+            const RegionId to = choosers[id].look(keyspace, seen).value_or(RegionId{});
+            const bool is_news = std::exchange(announced[id], to) != to;
+            if (to != RegionId{} && is_news) {
+                node.world.log().info(
+                    keyspace.sun.is_dry_run ? "sun_would_move" : "sun_moves",
+                    {{"keyspace", keyspace.name}, {"to", directory::list_of(state, {to})}});
+            }
+            if (to != RegionId{} && !keyspace.sun.is_dry_run) {
+                moves.push_back({id, keyspace.policy_version, keyspace.sun_moved, to, seen.wall});
+            }
+        }
+        for (const directory::FollowSun& move : moves) {
+            // If this fails, the next round retries.
+            static_cast<void>(co_await node.directory.submit(move, budget()));
+        }
+    }
+}
+
+// ---- Starting these tasks
 
 class PlaceKeeper {
 public:
@@ -80,7 +288,8 @@ public:
 private:
     using Step = Task<Result<void>> (*)(Running&, KeyspaceId);
 
-    // That node is inside the pin of the parent.
+    // That leader searches the parent for keys, because it is certain to be inside the parent's
+    // pin.
     [[nodiscard]] bool leads_first_partition(KeyspaceId keyspace) const {
         const auto first = node_.directory.state().branch_of(keyspace, {});
         const multiraft::GroupView* const here = first ? node_.host.find(*first) : nullptr;
@@ -97,8 +306,8 @@ private:
         if (const Result<void> done = co_await step(node_, id); !done) {
             node_.world.log().debug("place_delayed", {{"keyspace", id}, {"why", done.error()}});
         } else {  // The directory here may not show the result yet.
-            static_cast<void>(co_await node_.directory.catch_up(
-                time::Budget::starting(node_.world.mono_now(), time::kDefaultTimeout)));
+            static_cast<void>(
+                co_await node_.directory.catch_up(node_.world.budget(time::kDefaultTimeout)));
         }
         busy_.erase(id);
     }
@@ -180,208 +389,6 @@ void write_places(const Running& node, metrics::MetricsText& text) {
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         if (follows_sun(keyspace)) {
             text.sample({{"keyspace", keyspace.name}}, keyspace.sun_moved.micros() / 1'000'000);
-        }
-    }
-}
-
-// A node confirms a narrower pin (decision 51):
-//
-//     inside    replicas have logged the policy ──► directory flushed ─────────────► ConfirmPin
-//     outside   replicas are gone ──► directory flushed ──► store, log rewritten ──► ConfirmPin
-
-namespace {
-
-constexpr Duration kLookAtDiskEvery = std::chrono::milliseconds(50);
-
-bool has_logged(const Running& node, KeyspaceId keyspace, std::uint64_t policy_version) {
-    return std::ranges::all_of(node.store.machines(), [&](const auto& at) {
-        const partition::GroupState& state = at.second->now().state;
-        const directory::Branch* const branch = node.directory.state().find(at.first);
-        return state.keyspace != keyspace || branch == nullptr ||
-               directory::has_lost_majority(*branch) ||
-               state.policy_version >= policy_version + branch->own_versions();
-    });
-}
-
-// The log also knows replicas that are lost or half destroyed. A group that the directory has
-// forgotten may have been of any keyspace.
-bool may_have_replica(const Running& node, KeyspaceId keyspace) {
-    const directory::State& state = node.directory.state();
-    const auto is_of_it = [&](GroupId group) {
-        const directory::Branch* const branch = state.find(group);
-        return group != directory::kDirectoryGroup &&
-               (branch == nullptr || branch->keyspace == keyspace ||
-                state.find(branch->keyspace)->source == keyspace);
-    };
-    return std::ranges::any_of(node.host.log().groups(), is_of_it) ||
-           std::ranges::any_of(state.branches_on(node.world.node()), is_of_it);
-}
-
-// The rows and records of a destroyed replica stay in the files until those are rewritten.
-Task<Result<void>> rewrite_disk(Running& node, KeyspaceId keyspace) {
-    node.world.log().info("rewriting_disk_for_pin", {{"keyspace", keyspace}});
-    static_cast<void>(CO_TRY(
-        co_await node.served.scans().flush({.keyspace = keyspace, .level = model::Level::kNone})));
-    node.service.statistics().slow.entries.clear();  // They do not say which keyspace they are of.
-    CO_TRY(co_await node.store.engine().flush());
-    CO_TRY(co_await node.store.engine().compact({}));
-    node.host.renew_log();
-    while (node.host.log().is_renewing()) {
-        co_await node.world.sleep_for(kLookAtDiskEvery);
-    }
-    co_return Result<void>();
-}
-
-// After a restart the node would go by an older copy of the directory, which lacks the pin.
-Task<Result<void>> flush_directory(Running& node) {
-    const multiraft::GroupView* const group = node.host.find(directory::kDirectoryGroup);
-    const std::uint64_t applied = group == nullptr ? UINT64_MAX : group->applied.at.index;
-    const auto budget = time::Budget::starting(node.world.mono_now(), time::kDefaultTimeout);
-    node.host.flush_soon(directory::kDirectoryGroup);
-    while (node.host.flushed(directory::kDirectoryGroup) < applied) {
-        if (budget.spent(node.world.mono_now())) {
-            co_return fail(Errc::kRetry, "the cluster's metadata is not flushed");
-        }
-        co_await node.world.sleep_for(kLookAtDiskEvery);
-    }
-    co_return Result<void>();
-}
-
-}  // namespace
-
-Task<Result<void>> confirm_pin(Running& node, KeyspaceId keyspace) {
-    const directory::Keyspace* const found = node.directory.state().find(keyspace);
-    if (found == nullptr || found->pins.empty()) {
-        co_return Result<void>();
-    }
-    const std::uint64_t version = found->pins.back().policy_version;
-    const bool is_inside = node.coordinator.border().admits(node.world.node(), keyspace);
-    const auto is_ready = [=](Running& there) {
-        return is_inside ? has_logged(there, keyspace, version)
-                         : !may_have_replica(there, keyspace);
-    };
-    if (co_await node.reactors.ask_all(is_ready) != std::vector(node.world.reactor_count(), true)) {
-        co_return fail(Errc::kRetry, "a replica here is not ready");
-    }
-    CO_TRY(co_await flush_directory(node));
-    if (!is_inside && !MUTANT(node_confirms_a_pin_uncleaned)) {
-        const auto rewrite = [=](Running& there) { return rewrite_disk(there, keyspace); };
-        for (base::ReactorId each; each.value < node.world.reactor_count(); ++each.value) {
-            CO_TRY(co_await node.reactors.ask(each, rewrite));
-        }
-    }
-    const directory::ConfirmPin command{keyspace, version, node.world.node(),
-                                        Hlc::at(node.clock.stamping_wall())};
-    static_cast<void>(CO_TRY(co_await node.directory.submit(
-        command, time::Budget::starting(node.world.mono_now(), time::kDefaultTimeout))));
-    co_return Result<void>();
-}
-
-// The leader of the directory gathers what the choosers of homes need, and carries out their moves.
-
-namespace {
-
-constexpr Duration kLookAtSunEvery = std::chrono::seconds(1);
-constexpr std::uint64_t kKeepsUpWithinUs = 5'000'000;
-
-bool keeps_up(const Running& node, KeyspaceId id, RegionId region,
-              const admin::RegionReports& reports) {
-    const directory::State& state = node.directory.state();
-    const auto is_fresh = [&](GroupId group) {
-        return std::ranges::any_of(reports, [group](const auto& at) {
-            const auto found = at.second.branches.find(group);
-            return found != at.second.branches.end() && found->second.is_whole &&
-                   found->second.age_us.value_or(UINT64_MAX) < kKeepsUpWithinUs;
-        });
-    };
-    const auto has_voter_there = [&](const directory::Branch& branch) {
-        return std::ranges::any_of(branch.replicas, [&](const auto& at) {
-            const directory::Replica& replica = at.second;
-            return replica.role == directory::Role::kVoter && reports.contains(replica.node) &&
-                   state.find(replica.node)->region == region &&
-                   !node.probes.conditions_of(replica.node).bar_leading();
-        });
-    };
-    const std::vector<GroupId> groups =
-        state.branches_in(id, state.find(id)->regions.empty() ? RegionId{} : region);
-    return !groups.empty() && std::ranges::all_of(groups, [&](GroupId group) {
-        const directory::Branch& branch = *state.find(group);
-        return has_voter_there(branch) && !state.is_paused(branch) &&
-               (branch.is_home() || is_fresh(group));
-    });
-}
-
-SunObservation daylight_of(const Running& node, KeyspaceId id, const admin::RegionReports& reports,
-                           const admin::HotList& heat) {
-    const directory::State& state = node.directory.state();
-    const auto region_of = [&state](NodeId one) {
-        return state.find(one) == nullptr ? RegionId{} : state.find(one)->region;
-    };
-    SunObservation seen{node.world.mono_now(), Hlc::at(node.clock.stamping_wall())};
-    for (const RegionId region : state.find(id)->places()) {
-        if (keeps_up(node, id, region, reports)) {
-            seen.keeping_up.insert(region);
-        }
-    }
-    for (const auto& [from, report] : reports) {
-        for (const auto& [to, us] : report.round_trips_us) {
-            const RegionId one = region_of(from);
-            const RegionId other = region_of(to);
-            std::uint64_t& least =
-                seen.round_trips_us.emplace(std::minmax(one, other), us).first->second;
-            least = std::min(least, us);
-        }
-    }
-    for (const admin::HotSpot& spot : heat.partitions) {
-        const auto home = state.branch_of(id, {spot.first_slot});
-        // A tag keeps its partition where it is.
-        if (spot.keyspace == state.find(id)->name && home && !spot.via.empty() &&
-            !std::ranges::any_of(state.find(id)->tags, [&](const auto& tag) {
-                return state.branch_of(id, model::slot_of(tag.first)) == home;
-            })) {
-            seen.writes_per_s[region_of(spot.via.front())] += spot.writes_per_s;
-        }
-    }
-    return seen;
-}
-
-}  // namespace
-
-Task<void> follow_sun(Running& node, admin::RegionWatch& watch) {
-    const directory::State& state = node.directory.state();
-    const auto all = std::views::values(state.contents().keyspaces);
-    const auto budget = [&node] {
-        return time::Budget::starting(node.world.mono_now(), kLookAtSunEvery);
-    };
-    std::map<KeyspaceId, HomeChooser> choosers;
-    std::map<KeyspaceId, RegionId> announced;  // By dry runs.
-    for (; node.directory.leads_in_term() != 0 && std::ranges::any_of(all, follows_sun);
-         co_await node.world.sleep_for(kLookAtSunEvery)) {
-        const admin::RegionReports reports = co_await watch.ask_all(budget());
-        admin::HotList heat;
-        if (std::ranges::any_of(all, [](const auto& one) { return one.sun.follows_load; })) {
-            heat = co_await watch.ask_for_heat(budget());
-        }
-        std::vector<directory::FollowSun> moves;
-        for (const auto& [id, keyspace] : state.contents().keyspaces) {
-            if (!follows_sun(keyspace) || keyspace.places().empty()) {
-                continue;
-            }
-            const SunObservation seen = daylight_of(node, id, reports, heat);
-            const RegionId to = choosers[id].look(keyspace, seen).value_or(RegionId{});
-            const bool is_news = std::exchange(announced[id], to) != to;
-            if (to != RegionId{} && is_news) {
-                node.world.log().info(
-                    keyspace.sun.is_dry_run ? "sun_would_move" : "sun_moves",
-                    {{"keyspace", keyspace.name}, {"to", directory::list_of(state, {to})}});
-            }
-            if (to != RegionId{} && !keyspace.sun.is_dry_run) {
-                moves.push_back({id, keyspace.policy_version, keyspace.sun_moved, to, seen.wall});
-            }
-        }
-        for (const directory::FollowSun& move : moves) {
-            static_cast<void>(
-                co_await node.directory.submit(move, budget()));  // Or the next round.
         }
     }
 }

@@ -1,5 +1,6 @@
-// What a node does about pins, prefixes and the sun. Each step follows from the directory, so a
-// crash costs only time.
+// The background work for the placement of keyspaces: confirming that this node obeys a pin,
+// opening a new child keyspace, and moving homes that follow the sun. Each step is derived from the
+// directory, so after a crash it is simply repeated.
 #pragma once
 
 #include "admin/status/region_watch.h"
@@ -11,23 +12,12 @@ namespace distkv::node {
 // Runs as long as the node. It sleeps while no keyspace needs it.
 Task<void> keep_places(Running& node, admin::RegionWatch& watch);
 
-// The first reactor saves the ledger for all, so the others must still run. The first function
-// calls the second every few seconds. Cancel it before a last call.
+// The ledger counts the traffic of pinned keyspaces by region. The first reactor saves it for all,
+// so the others must still be running. keep_ledger() calls save_ledger() every few seconds; cancel
+// it before the last call at shutdown.
 Task<void> keep_ledger(Running& node, admin::RegionWatch& watch);
 Task<void> save_ledger(Running& node, admin::RegionWatch& watch, MonoTime due);
 
 void write_places(const Running& node, metrics::MetricsText& text);
-
-// These are its parts. Each makes one attempt.
-
-// Makes sure that this node keeps the pin for good, and tells the directory.
-Task<Result<void>> confirm_pin(Running& node, KeyspaceId keyspace);
-
-// Runs while this node leads the directory, and a keyspace follows the sun.
-Task<void> follow_sun(Running& node, admin::RegionWatch& watch);
-[[nodiscard]] inline bool follows_sun(const directory::Keyspace& keyspace) {
-    return keyspace.state == directory::KeyspaceState::kLive && keyspace.sun.is_set() &&
-           !keyspace.sun.is_paused;
-}
 
 }  // namespace distkv::node

@@ -12,6 +12,8 @@ namespace distkv::node {
 
 namespace {
 
+constexpr const char* kRecoveryFile = "recovery";
+
 void directory_field(auto& f, auto& contents) {
     f.nested(
         contents, kRecoveryBytesMax,
@@ -99,9 +101,10 @@ Result<Recovery> plan_recovery(std::vector<SurvivorState> states, base::ClusterI
             continue;
         }
         if (each.taken->from == from && !each.taken->keeps(asked)) {
-            return fail(Errc::kInvalid, "the cluster has been recovered without node " +
-                                            to_string(asked) +
-                                            ": stop that node, and empty its data directory");
+            return fail(Errc::kInvalid,
+                        "the cluster has been recovered without node {}: stop that node, and empty "
+                        "its data directory",
+                        asked);
         }
         if (is_unfinished(*each.taken, states)) {
             return *each.taken;
@@ -156,12 +159,6 @@ Result<void> check_recovery(const Recovery& recovery, const SurvivorState& here)
     }
     return {};
 }
-
-namespace {
-
-constexpr const char* kRecoveryFile = "recovery";
-
-}  // namespace
 
 Task<Result<void>> save_recovery(World& world, Recovery recovery) {
     const Bytes bytes = encode(recovery);

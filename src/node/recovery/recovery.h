@@ -1,7 +1,10 @@
-// What `distkv cluster recover` hears from the survivors, and what it decides (decision 26). Pure.
+// Recovers a cluster whose directory has lost its majority (decision 26). `distkv cluster recover`
+// collects a SurvivorState from each node that answers, makes a Recovery of them, and sends that to
+// each survivor, which saves it and restarts.
 #pragma once
 
 #include "directory/recover.h"
+#include "http/route.h"
 #include "node/joining/identity.h"
 
 namespace distkv::node {
@@ -50,9 +53,10 @@ struct SurvivorState {
 Bytes encode(const SurvivorState& survivor);
 Result<SurvivorState> decode_survivor_state(ByteView bytes);
 
-// `survivors` are all nodes that answer; the first one names the cluster. Returns the recovery
-// that only some of them have finished, else a new one with that id. An error says why a recovery
-// must not happen.
+// `survivors` are the states of all nodes that answer; the first one determines the cluster. If an
+// earlier recovery has reached only some of them, it is returned, so that it can be finished.
+// Otherwise the result is a new recovery, which gives the cluster the id `id`. An error says why
+// the cluster must not be recovered.
 Result<Recovery> plan_recovery(std::vector<SurvivorState> survivors, base::ClusterId id, Hlc now);
 
 // Refuses a recovery that is not meant for this node as it is now.
@@ -70,5 +74,9 @@ Task<Result<std::optional<Recovery>>> load_recovery(World& world);
 
 // Call it at each start of a member, before run(). Returns the identity to run with.
 Task<Result<Identity>> finish_recovery(World& world, Identity identity);
+
+// Returns the routes that `distkv cluster recover` calls. For `start_again`, see AssemblyOptions.
+struct Running;
+std::vector<http::HttpRoute> recovery_routes(Running& running, std::function<void()> start_again);
 
 }  // namespace distkv::node

@@ -1,7 +1,8 @@
-#include "node/recovery/routes.h"
+// A node's side of `distkv cluster recover`. The bodies are those of recovery.h.
 
 #include "admin/api/operation.h"
 #include "directory/splits.h"
+#include "node/assembly.h"
 #include "node/recovery/recovery.h"
 
 namespace distkv::node {
@@ -13,8 +14,8 @@ namespace {
 // A read of the directory takes two round trips, of at most 350 ms each.
 constexpr Duration kMajorityAnswersWithin = std::chrono::seconds(1);
 
-// A replica without a leader counts too: after a restart its copy may be in its log, not yet
-// applied.
+// Returns the replicas of this reactor that are not known to lack their data. One without a leader
+// counts as whole, because after a restart its data may be in its log and not yet applied.
 std::set<GroupId> whole_replicas(const Running& running) {
     std::set<GroupId> whole;
     for (const GroupId group : running.host.groups()) {
@@ -58,8 +59,9 @@ Task<Result<directory::LoggedSlots>> logged_slots(Running& running) {
     co_return all;
 }
 
-// A node that has restarted may have acted on entries that it no longer knows to be committed. So
-// the whole log counts, as it would for a new leader.
+// Returns the directory as it is after this node's whole log, committed or not. A node that has
+// restarted may have acted on entries that it no longer knows to be committed, so they must be
+// kept, as a new Raft leader would keep them.
 Task<Result<SurvivorState>> survivor_state_of(Running& running) {
     std::optional<Recovery> taken = CO_TRY(co_await load_recovery(running.world));
     auto whole = co_await running.reactors.ask_all(&whole_replicas);
@@ -135,8 +137,7 @@ public:
 private:
     Task<Result<void>> take(Recovery recovery) {
         World& world = running_.world;
-        if (co_await running_.directory.catch_up(
-                time::Budget::starting(world.mono_now(), kMajorityAnswersWithin))) {
+        if (co_await running_.directory.catch_up(world.budget(kMajorityAnswersWithin))) {
             co_return fail(Errc::kInvalid, "a majority of the metadata group's voters answers");
         }
         if (!start_again_) {

@@ -21,14 +21,16 @@ namespace {
 constexpr Duration kSignerAnswersWithin = 3s;
 // A replacement does not wait for a node that has been silent for this long.
 constexpr Duration kAwayAfter = 5s;
-// Time alone makes certificates due, and lets settings expire.
+// Certificates become due for renewal, and settings expire, without any change in the directory. So
+// the keeper also checks at this interval.
 constexpr Duration kLookAtSecretsAnyway = 10min;
 // A session token lasts through this many replacements.
 constexpr std::size_t kFormerKeysMax = 16;
 
 }  // namespace
 
-// Without a request it asks for the authority's key.
+// A question to a signer. It asks for a certificate, or for the authority's key if `request` is
+// empty.
 struct SecretsKeeper::Question {
     std::string authority;
     std::optional<CertificateRequest> request;
@@ -66,7 +68,8 @@ std::string SecretsKeeper::draw_secret() const {
                                   : std::to_string(parts_.world.rng().next());
 }
 
-// It wakes together with other timers, and does more than compare only if something has changed.
+// The loop must be cheap on an idle node. It wakes together with other timers, and calls look()
+// only if one of its inputs has changed.
 Task<void> SecretsKeeper::run() {
     World& world = parts_.world;
     Keyring* const keyring = admission_.keyring;
@@ -89,8 +92,9 @@ Task<void> SecretsKeeper::run() {
     };
     std::optional<decltype(inputs())> settled;
     for (std::string told;; co_await world.sleep_aligned(is_replacing_ ? 250ms : 1000ms)) {
-        // A cluster that was recovered without this node says so too, although the node's own
-        // cluster may still be alive.
+        // A peer has refused this node's certificate as revoked. That proves a removal only if the
+        // directory does not answer either: the peer may belong to a cluster that was recovered
+        // without this node, while the node's own cluster is still alive.
         if (keyring != nullptr && keyring->take_revocation() && !parts_.probes.is_removed()) {
             if (const Result<void> heard = co_await parts_.directory.catch_up(); !heard) {
                 parts_.probes.note_removal("a node that refuses its certificate as revoked");
@@ -115,7 +119,8 @@ Task<Result<void>> SecretsKeeper::look() {
     SecretsState state(settings());
     apply_exceptions(state);
     is_replacing_ = state.trust.step != kDone;
-    // An operator may have mended the files of a node that cannot reach the others. They stay.
+    // A node whose copy of the directory is stale leaves its files alone, because an operator may
+    // have repaired them so that it can reach the others again.
     if (!may_record() || !parts_.directory.is_fresh() || parts_.probes.is_removed()) {
         co_return Result<void>();
     }
@@ -134,7 +139,9 @@ Task<Result<void>> SecretsKeeper::look() {
 void SecretsKeeper::apply_exceptions(const SecretsState& state) {
     std::set<std::string> members;
     for (const auto& [node, its] : state.reports) {
-        // An operator who brings all certificates decides alone which are valid.
+        // The keys of members are accepted whichever authority has signed them, but only if the
+        // cluster has its own. An operator who supplies all certificates decides alone which are
+        // valid.
         if (!state.trust.authorities.empty() && !MUTANT(secrets_forget_absent_members)) {
             members.insert({its.key, its.next_key});
         }
@@ -179,7 +186,8 @@ Task<Result<void>> SecretsKeeper::follow_authority(SecretsState& state) {
         co_return Result<void>();
     }
     if (trust.authorities.empty()) {
-        // The first authority comes from the files. Whoever is a member by now has had its key.
+        // The first authority is taken from the files. Every node that is a member by now was given
+        // its key when it joined, so all of them count as signers.
         const directory::State& directory = parts_.directory.state();
         const Authority first{.key = here.signs_for, .certificate = here.authorities};
         trust.authorities = {first};
@@ -203,7 +211,7 @@ Task<Result<void>> SecretsKeeper::follow_authority(SecretsState& state) {
         (here.renew_at < parts_.service.cluster().now() && trust.step != kTrusting)) {
         const auto ask = [is_outdated](Keyring& ring) { return ring.request(is_outdated); };
         CertificateRequest request = CO_TRY(co_await with_keyring(ask));
-        const std::string certificate = CO_TRY(co_await certify(std::move(request)));
+        const std::string certificate = CO_TRY(co_await ask_signers(std::move(request)));
         // The others must know the new key before this node depends on it.
         SecretsReport announced = state.reports[parts_.world.node()];
         const Keyring::Certificate made = CO_TRY(admission_.keyring->describe(certificate));
@@ -229,14 +237,15 @@ Task<Result<void>> SecretsKeeper::follow_signers(SecretsState& state, Keyring::F
         return with_keyring([key = std::move(key)](Keyring& ring) { return ring.hold(key); });
     };
     if (!std::ranges::contains(trust.signers, self)) {
-        // It gives the key up only when a signer has it.
+        // A former signer deletes the key only when a present signer has it, or it could be lost.
         if (std::ranges::find_first_of(holders, trust.signers) != holders.end()) {
             CO_TRY(co_await hold(""));
         }
         co_return Result<void>();
     }
-    // The maker wants the old key, to vouch for the new authority. The new key travels only when
-    // nobody can pose as a signer with the old one.
+    // The node that makes the new authority needs the old key, to sign the new authority with it.
+    // The other signers fetch the new key only from kDrawing on, when the old authority is no
+    // longer trusted and so cannot be used to impersonate a signer.
     const bool makes = trust.step == kMaking && trust.signers.front() == self;
     if (here.signs_for != trust.authorities[0].key && !holders.empty() &&
         (makes || trust.step >= kDrawing)) {
@@ -248,7 +257,8 @@ Task<Result<void>> SecretsKeeper::follow_signers(SecretsState& state, Keyring::F
     }
     const auto make = [all = trust.authorities](Keyring& ring) { return ring.make_authority(all); };
     const Authority made = CO_TRY(co_await with_keyring(make));
-    SecretsState next = state;  // What is reported is still of this step.
+    // A copy, because the caller's report must still name the present step.
+    SecretsState next = state;
     next.trust.authorities.insert(next.trust.authorities.begin(), made);
     next.trust.step = kTrusting;
     Changes changes{next.store_trust()};
@@ -274,7 +284,7 @@ Task<Result<void>> SecretsKeeper::report(const SecretsState& state, Result<void>
     co_return co_await submit(std::move(changes));
 }
 
-// Returns nothing unless the default user has that password.
+// Returns an id for the password, or an empty text if it is not one of the default user's.
 Task<std::string> SecretsKeeper::id_of(std::string password) {
     const service::Account* const first = parts_.service.users().find(access::kDefaultUser);
     if (password.empty() || first == nullptr) {
@@ -297,6 +307,7 @@ Task<std::string> SecretsKeeper::id_of(std::string password) {
 
 // ---- What the directory's leader does
 
+// Revokes the keys of removed nodes, and deletes settings that have expired.
 SecretsKeeper::Changes SecretsKeeper::tidy(const SecretsState& state) const {
     const directory::State& directory = parts_.directory.state();
     Changes changes;
@@ -329,6 +340,8 @@ SecretsKeeper::Changes SecretsKeeper::tidy(const SecretsState& state) const {
     return changes;
 }
 
+// Returns the changes that take a replacement to its next step. There are none until every member
+// that is up and can write has reported the present step.
 SecretsKeeper::Changes SecretsKeeper::advance(SecretsState& state) const {
     Trust& trust = state.trust;
     const auto is_awaited = [&](NodeId node) {
@@ -349,11 +362,12 @@ SecretsKeeper::Changes SecretsKeeper::advance(SecretsState& state) const {
     Changes changes;
     const model::SharedSettings& all = settings();
     if (trust.step == kDistrusting && admission_.keyring == nullptr) {
-        return {};  // All nodes have TLS, or none. This one is being started without.
+        return {};  // This node lacks the TLS that the others have, so it cannot take this step.
     }
     if (trust.step == kDistrusting) {
-        // A node's files may go on naming them: its own certificate needs one until it has a new
-        // one, and the operator's settings are not ours to change.
+        // The old authorities are revoked, because a node's files may go on listing them: its own
+        // certificate needs one until it is renewed, and the node never changes the operator's
+        // settings.
         for (const Authority& old : trust.authorities | std::views::drop(1)) {
             const Hlc until = admission_.keyring->describe(old.certificate)
                                   .value_or(Keyring::Certificate{.expires = time::kHlcMax})
@@ -422,10 +436,6 @@ Task<Result<Keyring::Facts>> SecretsKeeper::facts() {
     co_return co_await with_keyring([](Keyring& ring) { return ring.facts(); });
 }
 
-Task<Result<std::string>> SecretsKeeper::certify(CertificateRequest request) {
-    return ask_signers(std::move(request));
-}
-
 Task<Result<std::string>> SecretsKeeper::ask_signers(std::optional<CertificateRequest> request) {
     const SecretsState state(settings());
     const std::vector<NodeId> holders = state.holders(parts_.directory.state());
@@ -457,7 +467,7 @@ Task<Result<Bytes>> SecretsKeeper::serve(NodeId from, Bytes bytes) {
     const directory::State& directory = parts_.directory.state();
     const bool is_allowed = question.request ? admin::is_member(directory, question.request->node)
                                              : std::ranges::contains(trust.signers, from);
-    // This node may only lag behind the one that asks.
+    // The error is kRetry, because this node's records may merely be older than the caller's.
     if (admission_.keyring == nullptr || trust.authorities.empty() ||
         trust.authorities.front().key != question.authority || !is_allowed ||
         !admin::is_member(directory, from)) {

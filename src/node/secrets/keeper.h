@@ -2,9 +2,10 @@
 // On the directory's leader it also takes a replacement from step to step, and revokes the
 // certificates of removed nodes.
 //
-// A node never replays steps. It compares what it has with what the present step asks for, so one
-// that was away catches up in one go, and a crash at any point does no harm. It can always reach
-// the others for that: they know its old key, and its old authority has signed their new one.
+// A node never replays the steps of a replacement. It compares what it has with what the present
+// step requires. So a node that was away catches up in one go, and a crash at any point does no
+// harm. Such a node can still connect to the others: they know its old key, and the old authority,
+// which it trusts, has signed the new one.
 #pragma once
 
 #include "admin/secrets/trust.h"
@@ -17,7 +18,7 @@
 
 namespace distkv::node {
 
-// Beyond this, only removals and replacements revoke more keys.
+// The limit on revoked keys. Only removals of nodes and replacements may exceed it.
 inline constexpr std::size_t kRevokedMax = 1000;
 
 class SecretsKeeper {
@@ -37,19 +38,23 @@ public:
     [[nodiscard]] const Parts& parts() const { return parts_; }
     [[nodiscard]] const Admission& admission() const { return admission_; }
     [[nodiscard]] const std::string& secret() const { return admission_.secrets.secret; }
-    // The settings of access as this node knows them. They are valid until the caller waits.
+    // Returns the shared settings that hold users and secrets, as this node knows them. The
+    // reference is valid only until the caller next waits.
     [[nodiscard]] const model::SharedSettings& settings() const;
     // Whether the cluster's feature level allows the records of trust.h.
     [[nodiscard]] bool may_record() const;
+    // Whether the node has been silent for so long that a replacement does not wait for it.
     [[nodiscard]] bool is_away(NodeId node) const;
-    // Such a node cannot store new secrets, so a replacement treats it like one that is away.
+    // A node whose disk is full or hangs cannot store new secrets, so a replacement treats it like
+    // one that is away.
     [[nodiscard]] bool has_bad_disk(NodeId node) const;
     [[nodiscard]] std::string draw_secret() const;
 
-    // All are empty for a node without TLS.
+    // Returns empty facts if the node has no TLS.
     Task<Result<Keyring::Facts>> facts();
-    // Asks the signers, and returns the certificate with its chain.
-    Task<Result<std::string>> certify(CertificateRequest request);
+    // Asks the signers for a certificate with its chain. Without a request, it asks for the key
+    // of the authority instead.
+    Task<Result<std::string>> ask_signers(std::optional<CertificateRequest> request);
 
     // Submits what `decide` returns for the present settings, and decides again if they have
     // changed meanwhile. With no changes it does nothing.
@@ -70,7 +75,6 @@ private:
     [[nodiscard]] Changes advance(admin::SecretsState& state) const;
     Task<Result<void>> submit(Changes changes);
 
-    Task<Result<std::string>> ask_signers(std::optional<CertificateRequest> request);
     Task<Result<Bytes>> serve(NodeId from, Bytes bytes);
 
     // Calls `work` with the keyring, on a thread that may block.
@@ -85,7 +89,7 @@ private:
     Admission admission_;
     bool is_replacing_ = false;
     bool has_saved_secret_ = true;
-    // The last question of id_of(), and its answer. Hashing a password is slow.
+    // Caches the last input and result of id_of(), because hashing a password is slow.
     std::pair<std::vector<std::string>, std::string> password_id_;
 };
 

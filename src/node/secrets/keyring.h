@@ -33,17 +33,17 @@ public:
 
     struct Facts {
         Certificate own;
-        bool brings_certificate = false;  // Then the next five are empty.
+        bool brings_certificate = false;  // If true, the next five fields are empty.
         std::string authorities;          // Those that it trusts, as PEM.
         std::string issuer;               // The one of them that has signed `own`, if any.
         std::string signs_for;            // The one of them whose key it holds, if any.
-        Hlc renew_at = {};                // At half of its life; 0 if it lacks a host.
-        bool admits_users = false;        // See admin::SecretsReport.
-        std::string fingerprint;          // For a join token.
-        std::string password;             // The first one, if it is still in its file.
+        Hlc renew_at = {};  // Half-way through its validity; 0 if it lacks one of the node's hosts.
+        bool admits_users = false;  // See admin::SecretsReport.
+        std::string fingerprint;    // For a join token.
+        std::string password;       // The cluster's first password, if its file still has it.
     };
     virtual Result<Facts> facts() = 0;
-    // Grows when an operator has had the files read again.
+    // Counts how often an operator has made the node read the files again.
     [[nodiscard]] virtual std::uint64_t reloads() const = 0;
 
     // Open connections are judged again if these, or the files, have changed since the last call.
@@ -51,23 +51,25 @@ public:
     virtual void set_exceptions(std::set<std::string> revoked, std::set<std::string> members) = 0;
     virtual bool take_revocation() = 0;
 
-    // The rest is for nodes that do not bring their certificate.
+    // The remaining functions are for nodes whose certificate does not come from the operator.
 
-    // From now on the node trusts only these, and whichever has signed its present certificate.
+    // Makes the node trust only these authorities, and the one that has signed its present
+    // certificate.
     virtual Result<void> trust(const std::vector<admin::Authority>& authorities) = 0;
-    // A request, and the certificate that answers it, with its chain.
+    // request() makes a request for a certificate, and install() takes the answer with its chain.
     virtual Result<CertificateRequest> request(bool with_new_key) = 0;
     virtual Result<void> install(const std::string& certificate) = 0;
 
-    // Makes a successor for the first of them. Its key is durable when this returns. The node
-    // holds that key once it is passed to trust(); until then each call uses the same one.
+    // Makes an authority that succeeds the first of `former`. Its key is durable when this returns.
+    // The node signs with that key once the authority is passed to trust(); until then, a repeated
+    // call uses the same key.
     virtual Result<admin::Authority> make_authority(
         const std::vector<admin::Authority>& former) = 0;
     // These two fail with kRetry unless the node holds the key of that authority.
     virtual Result<std::string> sign(const admin::Authority& authority,
                                      const CertificateRequest& request) = 0;
     virtual Result<std::string> authority_key(const admin::Authority& authority) = 0;
-    // With an empty key, the node gives up the one that it holds.
+    // Stores the key of the authority. If `key` is empty, the node deletes the one that it holds.
     virtual Result<void> hold(const std::string& key) = 0;
 };
 

@@ -46,7 +46,8 @@ SecretsStatus status_of(const SecretsKeeper& keeper) {
                  is_stuck ? "its disk is full or hangs" : its.trouble});
         }
     }
-    // New certificates of users are worth nothing before the nodes trust their authority.
+    // Users are asked to get new certificates only once all nodes trust the new authority, since
+    // the certificates would not work before.
     if (std::ranges::all_of(status.nodes, [](const auto& one) { return one.current || !one.up; })) {
         status.clients_need = state.what_clients_need();
     }
@@ -130,8 +131,9 @@ Result<void> choose_signers(const SecretsKeeper& keeper, SecretsState& state,
     return {};
 }
 
-// One that is under way goes on. It begins anew if it would not serve: the operator wants other
-// signers, or a node has been removed since, and may have learned some of the new secrets.
+// Begins a replacement, or lets the one that is under way continue. That one starts over if it
+// would not achieve its purpose: the operator wants other signers, or a node has been removed since
+// it began, and may have learned some of the new secrets.
 Result<void> replace(const SecretsKeeper& keeper, SecretsState& state,
                      const admin::ReplaceSecrets& request) {
     admin::Trust& trust = state.trust;
@@ -202,7 +204,7 @@ Task<Result<admin::RevokedCertificate>> revoke(SecretsKeeper& keeper,
                         "authority instead",
                         kRevokedMax);
         }
-        // A login token that it has fetched may outlast a certificate.
+        // The same key may have been revoked before, in a certificate that expires later.
         const Hlc until = std::max(it.expires, state.revoked[it.key].until);
         return SecretsKeeper::Changes{
             {admin::expiring_name(access::kRevokedKey, it.key),

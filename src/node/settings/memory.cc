@@ -16,7 +16,8 @@ constexpr std::uint64_t kCopiesOfLargest = 49;
 constexpr std::uint64_t kWritesBytesMax = std::uint64_t{384} << 20;
 constexpr std::uint64_t kInFlightBytesMax = std::uint64_t{1} << 30;
 constexpr std::uint64_t kKeysBytesMin = std::uint64_t{16} << 20;
-// A file that has no limit and sets sizes by hand, as those of 1.0 do, expects this of a cache.
+// The size of a cache that is not set, if the settings have no limit and set other sizes by hand.
+// Files of release 1.0 are like that, and expect this default.
 constexpr std::uint64_t kOmittedCacheBytes = std::uint64_t{256} << 20;
 
 std::uint64_t set_or(std::uint64_t setting, std::uint64_t otherwise) {

@@ -10,7 +10,8 @@ namespace distkv::node {
 // and takes only smaller requests.
 inline constexpr std::uint64_t kReactorBytes = std::uint64_t{1280} << 20;
 inline constexpr std::uint64_t kMemoryBytesMin = std::uint64_t{512} << 20;
-// The reactors divide the buffers of writes into at most so many parts, since small files are slow.
+// The reactors divide the write buffers into at most this many parts, because smaller buffers make
+// small files, which are slow. With more reactors, the buffers take more memory in total.
 inline constexpr std::size_t kPartsMax = 4;
 
 // In bytes, for all reactors together.
@@ -22,8 +23,9 @@ struct MemoryShares {
     std::uint64_t in_flight = 0;
 };
 
-// `offered` is the limit if the settings have none. It then grows to what they need, and only a
-// limit that is set can be too small (kInvalid).
+// `offered` is the memory that the machine offers, and is the limit if the settings have none. Such
+// a limit grows to what the settings need. So only a limit that the operator has set can be too
+// small, which is kInvalid.
 Result<MemoryShares> divide_memory(const Settings& settings, std::uint64_t offered,
                                    std::size_t reactors);
 

@@ -39,11 +39,7 @@ struct Shown {
     std::string operator()(std::int64_t number) const { return std::to_string(number); }
     std::string operator()(bool flag) const { return flag ? "true" : "false"; }
     std::string operator()(const std::vector<std::string>& list) const {
-        std::string all;
-        for (const std::string& each : list) {
-            all += (all.empty() ? "" : ", ") + each;
-        }
-        return "[" + node::quoted(all) + "]";
+        return "[" + node::quoted(base::joined(list, ", ")) + "]";
     }
 };
 
@@ -261,11 +257,7 @@ Result<Settings> Settling::finish() {
     if (mistakes_.empty()) {
         return std::move(settings_);
     }
-    std::string all;
-    for (const std::string& mistake : mistakes_) {
-        all += (all.empty() ? "" : "\n") + mistake;
-    }
-    return fail(Errc::kInvalid, all);
+    return fail(Errc::kInvalid, base::joined(mistakes_, "\n"));
 }
 
 }  // namespace

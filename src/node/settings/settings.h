@@ -6,7 +6,6 @@
 #include "base/log.h"
 #include "directory/contents.h"
 #include "gateway/client_networks.h"
-#include "node/settings/ports.h"
 
 namespace distkv::node {
 
@@ -53,7 +52,8 @@ struct Settings {
     std::string client_tls_verify = "off";  // Or "optional", or "required".
     std::string client_tls_ca;
 
-    // Other machines can reach a port, and `insecure` is off. The node needs TLS and a password.
+    // Returns whether other machines can reach a port while `insecure` is off. The node then needs
+    // TLS and a password.
     [[nodiscard]] bool is_exposed() const;
     [[nodiscard]] bool clients_speak_tls() const;
     [[nodiscard]] bool peers_speak_tls() const { return !tls_ca.empty() || clients_speak_tls(); }
@@ -106,6 +106,14 @@ std::vector<std::string> names_of_settings();
 
 // Returns every setting as "name = value", for a bug report. It withholds the join token.
 std::vector<std::string> shown_settings(const Settings& settings);
+
+// The ports on which a node listens. A port is 0 if there is no such listener, or not yet.
+struct Ports {
+    std::uint16_t peer = 0;
+    std::uint16_t resp = 0;
+    std::uint16_t http = 0;
+    std::uint16_t cluster = 0;
+};
 
 // Returns the endpoints that this node announces, once it listens and knows its ports.
 directory::Endpoints advertised(const Settings& settings, const Ports& ports);

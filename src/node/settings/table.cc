@@ -1,6 +1,7 @@
 #include "node/settings/table.h"
 
 #include <charconv>
+#include <ranges>
 
 #include "base/overloaded.h"
 #include "directory/check.h"
@@ -24,7 +25,8 @@ constexpr std::uint64_t kGiB = 1024 * kMiB;
 constexpr std::uint64_t kTiB = 1024 * kGiB;
 constexpr std::uint64_t kSizeMax = 64 * kTiB;  // More than any machine has: a wrong unit.
 
-// The pool keeps nothing above an eighth of its budget (storage/buffer_pool.h).
+// The buffer pool caches nothing that is larger than an eighth of its budget
+// (storage/buffer_pool.h), and it must be able to hold the longest key.
 constexpr std::uint64_t kTierBytesMin = 8 * limits::kKeyBytesMax;
 
 // The store's memtable must be written before the log can be cut. Without room for it, a full disk
@@ -228,8 +230,7 @@ std::string Texts::take(const Value& value, Settings& into) const {
     const auto* list = std::get_if<std::vector<std::string>>(&value);
     if (list == nullptr || list->size() > directory::kNodesMax ||
         !std::ranges::all_of(*list, fits)) {
-        return "a list of up to " + std::to_string(directory::kNodesMax) + " like " +
-               std::string(example);
+        return fmt::format("a list of up to {} like {}", directory::kNodesMax, example);
     }
     into.*at = *list;
     return "";
@@ -294,8 +295,8 @@ std::string Size::take(const Value& value, Settings& into) const {
                                   : number != nullptr ? std::to_string(*number)
                                                       : "");
     if (!bytes || *bytes < min) {
-        return R"(a size like "512MiB", from )" + size_text(min) + " (" + std::string(because) +
-               ") to " + size_text(kSizeMax);
+        return fmt::format(R"(a size like "512MiB", from {} ({}) to {})", size_text(min), because,
+                           size_text(kSizeMax));
     }
     into.*at = *bytes;
     return "";
@@ -306,11 +307,8 @@ std::span<const Setting> settings_table() {
 }
 
 std::vector<std::string> names_of_settings() {
-    std::vector<std::string> names;
-    for (const Setting& setting : settings_table()) {
-        names.emplace_back(setting.name);
-    }
-    return names;
+    return settings_table() | std::views::transform(&Setting::name) |
+           std::ranges::to<std::vector<std::string>>();
 }
 
 std::vector<std::string> shown_settings(const Settings& settings) {
@@ -321,11 +319,7 @@ std::vector<std::string> shown_settings(const Settings& settings) {
         [](base::LogLevel level) { return base::quoted(kLogLevels.at(std::to_underlying(level))); },
         [](const gateway::ClientNetworks& all) { return fmt::format("({} networks)", all.size()); },
         [](const std::vector<std::string>& all) {
-            std::string list;
-            for (const std::string& each : all) {
-                list += (list.empty() ? "" : ", ") + base::quoted(each);
-            }
-            return "[" + list + "]";
+            return "[" + base::joined(all | std::views::transform(base::quoted), ", ") + "]";
         }};
     Settings shown = settings;
     shown.token = settings.token.empty() ? "" : "(withheld)";

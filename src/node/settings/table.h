@@ -10,7 +10,8 @@ namespace distkv::node {
 struct OtherValue {};  // A date, a fraction or a table. No setting takes one.
 using Value = std::variant<OtherValue, std::string, std::int64_t, bool, std::vector<std::string>>;
 
-// Each kind's take() stores a value and returns "", or returns what is expected.
+// The following structs are the kinds of setting. Each has a take(), which stores a valid value and
+// returns "". For an invalid value, it returns a description of what would be valid.
 struct Text {
     std::string Settings::* at;
     bool (*fits)(std::string_view);

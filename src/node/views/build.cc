@@ -9,8 +9,9 @@ using service::View;
 
 namespace {
 
-// Gives the view a new start, and returns the id of its source. Only a user, who must have the
-// rights, gives it another source.
+// Makes the view start at the present position of its source, and returns the source's id. An
+// automatic rebuild must not follow another keyspace that has taken the source's name, because no
+// user's rights on it have been checked. A user's rebuild clears `view.start` to allow that.
 Task<Result<KeyspaceId>> find_start(Running& node, View& view) {
     const service::Keyspace source = CO_TRY(node.served.topology().find_keyspace(view.source));
     const service::Journal journal = CO_TRY(node.served.topology().journal_of(source.id));
@@ -30,8 +31,9 @@ Task<Result<KeyspaceId>> find_start(Running& node, View& view) {
     co_return journal.keyspace;
 }
 
-// A view that was built while its other regions were dead dies with its home. Its successor then
-// begins at the home of the source.
+// Chooses the home of a new view, which is normally that of `like`. But a view that was built while
+// its other regions were down cannot fail over, and is lost with its home. Its successor is then
+// placed at the home of the source.
 model::RegionId home_for_view(const Running& node, KeyspaceId like, KeyspaceId source) {
     const directory::State& state = node.directory.state();
     const bool avoids_it =
@@ -40,7 +42,8 @@ model::RegionId home_for_view(const Running& node, KeyspaceId like, KeyspaceId s
     return admin::actual_home(state, avoids_it ? source : like);
 }
 
-// The new keyspace lies where `like` does. It is closed until it is built.
+// Plans the keyspace of a view in the same regions as `like`, which is its source or the view that
+// it replaces. The keyspace is closed to clients until the view is built.
 Result<directory::CreateKeyspace> plan_view(Running& node, admin::NewKeyspace wanted,
                                             const View& view, KeyspaceId like) {
     const directory::State& state = node.directory.state();
@@ -88,7 +91,8 @@ Task<Result<void>> create_view(Running& node, std::string name, View view, std::
     directory::Command command = CO_TRY(plan_view(node, std::move(wanted), view, source));
     const auto made = CO_TRY(co_await node.directory.submit(std::move(command), budget));
     CO_TRY(co_await node.directory.catch_up(budget));
-    // Only from now on does the directory refuse to rename the source.
+    // The directory refuses to rename a source only once the view exists. A rename may have come
+    // just before that, and then the view is dropped again.
     if (node.directory.state().keyspace_named(view.source) == source) {
         co_return Result<void>();
     }

@@ -23,14 +23,15 @@ namespace {
 constexpr std::uint64_t kViewPartitionsMax = 64;  // Each query of an index asks them all.
 constexpr Duration kViewAnswersWithin = std::chrono::seconds(2);
 
-// A view shows what its source has, whatever the rights on single keys there.
+// A view exposes the data of its source regardless of rights on single keys. So its creator must be
+// allowed to read the whole source.
 Result<void> check_may_copy(Call& call, const View& view) {
     const Result<void> allowed =
         call.turn.caller->check_keyspace(view.source, access::KeyUse::kRead);
     return allowed ? allowed : call.fail(http::Problem::kForbidden, allowed.error().detail);
 }
 
-// Takes the library as it is now.
+// Copies the present code of the library into the view, so later loads do not change the view.
 Result<void> take_library(Running& node, View& view) {
     if (view.is_index()) {
         return {};
@@ -110,7 +111,7 @@ Task<Result<Changed>> answer_rebuild_view(Running& node, const KeyspaceRequest& 
     co_return Changed{true};
 }
 
-// A successor drops itself.
+// A rebuild in progress need not be dropped here: its runner does that when the view is gone.
 Task<Result<Changed>> answer_drop_view(Running& node, const KeyspaceRequest& asked, Call& call) {
     const time::Budget budget =
         CO_TRY(co_await admin::confirm_caller(node.directory, node.service, call));
@@ -118,15 +119,14 @@ Task<Result<Changed>> answer_drop_view(Running& node, const KeyspaceRequest& ask
     co_return Changed{CO_TRY(co_await node.directory.submit(drop, budget)).changed};
 }
 
-// A trouble may name a key of the source, or quote its value.
+// The reason why a view has stopped may name a key of the source, or quote its value. So only users
+// who may read the whole source get to see it.
 Task<admin::ViewProgress> progress_of_view(Running& node, KeyspaceId id, Call& call) {
     const Result<View> view = View::decode(node.served.topology().view_of(id));
     if (!view) {
         co_return admin::ViewProgress{.trouble = "it has been dropped"};
     }
-    const model::Context context{
-        .keyspace = id,
-        .budget = time::Budget::starting(node.world.mono_now(), kViewAnswersWithin)};
+    const model::Context context{.keyspace = id, .budget = node.world.budget(kViewAnswersWithin)};
     const auto state = co_await service::read_view(node.served, context, *view);
     admin::ViewProgress progress{.code =
                                      view->is_index() ? std::nullopt : std::optional(view->sha)};

@@ -22,6 +22,8 @@ using service::ViewState;
 
 namespace {
 
+using ViewSteps = std::vector<commands::ViewBatch::Step>;
+
 // A change of other fields, or of the expiry, leaves the term as it is.
 ViewSteps steps_of_index(const View& view, const model::Change& change) {
     const auto type = static_cast<crdt::Type>(change.type);
@@ -43,7 +45,8 @@ ViewSteps steps_of_index(const View& view, const model::Change& change) {
     return {{.key = change.key, .term = std::move(term)}};
 }
 
-// Only the first piece of a stream says whether it has events. So this goes by their form.
+// Returns the events among a change's entries. A large stream comes in pieces, and only the first
+// says whether the stream holds events. So events are recognised by the form of their fields.
 ViewSteps events_in(const model::Change& change) {
     ViewSteps steps;
     if (static_cast<crdt::Type>(change.type) != crdt::Type::kStream) {
@@ -61,8 +64,8 @@ ViewSteps events_in(const model::Change& change) {
     return steps;
 }
 
-}  // namespace
-
+// The change must not be a flush. Each step lists all target keys of its event, whichever
+// partitions they are in. An error of kInvalid says why the view cannot go on.
 Task<Result<ViewSteps>> steps_for(World& world, lua::Interpreter& interpreter, const View& view,
                                   const service::Feed::Item& item) {
     const model::Change& change = item.change;
@@ -72,7 +75,8 @@ Task<Result<ViewSteps>> steps_for(World& world, lua::Interpreter& interpreter, c
     const auto in_stream = [&change](ByteView what) {
         return fail(Errc::kInvalid, "stream {}: {}", commands::in_quotes(change.key), what);
     };
-    // The view lacks archived events if the scan may have come too late for them, or of a COPY.
+    // The view would lack a stream's archived events if the stream is new to it: the first scan may
+    // have come after they were archived, and a COPY brings a stream that is already so.
     const bool is_new = change.is_whole && change.event != "archive" && change.event != "recall";
     if ((is_new || !item.after.mark()) && commands::archived_version_in(change) > 0) {
         co_return in_stream("its first events are archived; recall them, and rebuild the view");
@@ -99,6 +103,8 @@ Task<Result<ViewSteps>> steps_for(World& world, lua::Interpreter& interpreter, c
     co_return steps;
 }
 
+// Returns whether FLUSHDB has made changes that no steps can express.
+//
 // FLUSHDB may go key by key. An index follows those removals. A view would keep the old events, and
 // skip the new ones that have the same versions.
 bool needs_rebuild(const View& view, std::span<const service::Feed::Item> items) {
@@ -108,28 +114,31 @@ bool needs_rebuild(const View& view, std::span<const service::Feed::Item> items)
     });
 }
 
-namespace {
+// ---- Running a view
 
-// Marks move the cursors at least so often. A session that waits for a mark waits for that.
+// Even without changes in the source, the runner advances the view's mark at this interval. It is
+// therefore also how long a session may have to wait for the mark.
 constexpr Duration kViewMovesEvery = 250ms;
 constexpr Duration kViewTriesAgainAfter = 2s;  // After a failure that may last.
 constexpr Duration kParkedViewPauseMax = 64s;
 constexpr Duration kViewStepTimeout = 5s;
-constexpr Duration kReplacedViewStays = 10s;  // Reads that have found it still end.
-constexpr Duration kViewSilenceMax = 20s;     // It outlasts a failover.
+constexpr Duration kReplacedViewStays = 10s;  // So that reads that have begun on it can end.
+constexpr Duration kViewSilenceMax = 20s;     // Longer than a failover takes.
 constexpr Duration kRegionFollowsWithin = 1s;
 constexpr std::size_t kViewBatchChanges = 4096;
 constexpr std::size_t kViewRequestBytes = std::size_t{128} << 10;  // Unless one step is larger.
 constexpr std::size_t kViewRequestSteps = 500;
 
-// Orders cursors. The keys of one slot are scanned in an order that their places do not show.
+// Returns a value by which cursors can be ordered. Cursors within the same slot of a scan compare
+// as equal, because their places do not show the order in which the keys are scanned.
 auto progress_of(const FeedCursor& cursor) {
     return cursor.scan ? std::pair(cursor.scan->place.slot(), FeedCursor::Position())
                        : std::pair(SlotId{model::kSlots}, cursor.next);
 }
 
-// Returns a cursor that no partition is behind. It has the trail of the one that is furthest, so
-// that the feed notices if an active source has lost what only that partition has taken.
+// Returns the cursor from which the feed resumes, which is not ahead of any partition's. It also
+// records how far the furthest partition has come, so that the feed notices if an active source has
+// lost changes that only that partition has applied.
 FeedCursor least_cursor(const ViewState& state) {
     FeedCursor least = state.partitions.front().cursor.feed;
     std::optional<FeedCursor::Ahead> furthest;
@@ -156,12 +165,18 @@ bool leads_view(const Running& node, KeyspaceId view) {
            node.directory.state().find(view)->state == directory::KeyspaceState::kLive;
 }
 
+// Fills one view. It reads batches from the source's feed, turns them into steps, and sends each
+// partition of the view its steps together with a new cursor. Steps and cursor commit atomically,
+// so a runner on another node can continue at any point.
+//
+// A view that cannot continue is rebuilt under a hidden name. This *successor* has its own runner,
+// and takes over the name once it has caught up.
 class ViewRunner {
 public:
     ViewRunner(Running& node, KeyspaceId id, service::View view, std::set<KeyspaceId>& parked)
         : node_(node), id_(id), view_(std::move(view)), parked_(parked) {}
 
-    // All that it knows is read again after any error.
+    // After any error, follow() reads the view's state again, so no stale state survives.
     Task<void> run() {
         while (leads_view(node_, id_)) {
             Task<Result<void>> work = is_wanted() ? follow() : drop();
@@ -190,9 +205,7 @@ private:
     };
 
     [[nodiscard]] const directory::State& directory() const { return node_.directory.state(); }
-    [[nodiscard]] time::Budget budget() const {
-        return time::Budget::starting(node_.world.mono_now(), kViewStepTimeout);
-    }
+    [[nodiscard]] time::Budget budget() const { return node_.world.budget(kViewStepTimeout); }
     [[nodiscard]] model::Context context_in(KeyspaceId keyspace) const {
         return {.keyspace = keyspace,
                 .client = {.name = "view"},
@@ -299,8 +312,8 @@ private:
         node_.probes.set_condition(control::Condition::kViewIsParked, !parked_.empty());
     }
 
-    // The view cannot go on, so it needs a successor. Returns why, as an error. A successor that
-    // cannot go on begins again.
+    // Starts a rebuild because the view cannot go on, and returns the reason as an error. If this
+    // view is itself a successor, its rebuild starts over.
     Task<Result<void>> replace(std::string why) {
         const std::optional<KeyspaceId> old = predecessor();
         const std::optional<KeyspaceId> begun = old ? id_ : successor_of(directory(), id_);
@@ -313,7 +326,8 @@ private:
         co_return fail(Errc::kInvalid, std::move(why));
     }
 
-    // A successor that has died with its region may have had no standby yet. It begins again.
+    // Starts a rebuild over if its keyspace has had no leader for long. It may have lost its region
+    // before it had a standby, and then it cannot fail over.
     Task<Result<void>> watch_successor() {
         const std::optional<KeyspaceId> begun = successor_of(directory(), id_);
         const MonoTime now = node_.world.mono_now();
@@ -355,7 +369,8 @@ private:
         co_return outcome;
     }
 
-    // A partition that is past the item must not get it again, or an index would go back.
+    // A partition whose cursor is past the item must not get it again, or an index would return to
+    // an older value.
     void add_to_queues(commands::ViewBatch::Step step, std::size_t item, const FeedCursor& after,
                        std::vector<StepQueue>& queues) const {
         const auto keys =
@@ -377,8 +392,8 @@ private:
         }
     }
 
-    // A refused request is halved. So a view gets as far as the very event that fails, and a batch
-    // is not refused for the work or the bytes that its steps take together.
+    // Sends a partition its steps. A refused request is halved and sent again. So the view advances
+    // right up to an event that fails, and steps that are too much only together still get through.
     Task<Result<void>> send(ViewPartition& partition, const StepQueue& queue, const Batch& batch) {
         std::size_t most = kViewRequestSteps;
         for (std::size_t first = 0;;) {
@@ -455,14 +470,14 @@ private:
 
     // ---- Once it has caught up
 
-    // A view opens when it would survive the loss of its home. A successor then stops the old view,
-    // and takes its name once it has passed it. So no reader goes back.
+    // Opens a view that has caught up, once its standbys have it, so that it would survive the loss
+    // of its home. A successor then freezes the old view, and takes its name when it has passed the
+    // old view's position. So no reader ever sees the view go back in time.
     Task<Result<void>> open() {
         if (const directory::Keyspace* const own = directory().find(id_);
             own != nullptr && own->access == model::Access::kClosed) {
-            co_await admin::await_standbys(
-                node_.world, directory(), node_.probes, own->name,
-                time::Budget::starting(node_.world.mono_now(), 2 * kViewStepTimeout));
+            co_await admin::await_standbys(node_.world, directory(), node_.probes, own->name,
+                                           node_.world.budget(2 * kViewStepTimeout));
         }
         if (const directory::Keyspace* const own = directory().find(id_);
             own != nullptr && own->access == model::Access::kClosed) {
@@ -476,7 +491,8 @@ private:
         const MonoTime now = node_.world.mono_now();
         old_silent_since_ =
             is_led(node_, *old) ? std::nullopt : std::optional(old_silent_since_.value_or(now));
-        if (now - old_silent_since_.value_or(now) >= kViewSilenceMax) {  // It has long stood still.
+        // An old view that has had no leader for so long cannot be frozen, but it stands still.
+        if (now - old_silent_since_.value_or(now) >= kViewSilenceMax) {
             CO_TRY(co_await submit(directory::ReplaceView{*old, id_}));
             co_return co_await submit(directory::DropKeyspace{*old});
         }
@@ -497,7 +513,8 @@ private:
         co_return Result<void>();
     }
 
-    // Readers stay in their regions. One that is silent does not hold up the others for long.
+    // Waits until the copies in all regions have caught up, because readers use the copy in their
+    // own region. A region that does not answer delays this only briefly.
     Task<Result<void>> await_regions() {
         model::Context context = context_in(id_);
         context.seen = CO_TRY(co_await service::read_view(node_.served, context, view_)).at;
@@ -506,7 +523,7 @@ private:
         const directory::Keyspace* const own = directory().find(id_);
         for (const auto region : own != nullptr ? own->places() : std::vector<model::RegionId>()) {
             context.client.region = region;
-            context.budget = time::Budget::starting(node_.world.mono_now(), kRegionFollowsWithin);
+            context.budget = node_.world.budget(kRegionFollowsWithin);
             static_cast<void>(co_await service::read_view(node_.served, context, view_));
         }
         co_return Result<void>();

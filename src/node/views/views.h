@@ -1,6 +1,6 @@
 // Fills views and indexes from the feeds of their sources (docs/decisions/0048-views.md). The node
-// that leads the first partition of a view runs it. Two runners do no harm: a partition takes a
-// batch only if its cursor is as the runner has read it.
+// that leads the first partition of a view runs it. Two runners at once do no harm, because a
+// partition accepts a batch only if its cursor is still the one that the runner has read.
 #pragma once
 
 #include "admin/status/region_watch.h"
@@ -31,18 +31,5 @@ bool is_led(const Running& node, KeyspaceId keyspace);
 
 // Returns nullopt if no rebuild is under way.
 std::optional<KeyspaceId> successor_of(const directory::State& state, KeyspaceId view);
-
-// Turns the changes of a source into the steps of a view or an index.
-
-using ViewSteps = std::vector<commands::ViewBatch::Step>;
-
-// The change is no flush. Each event has all its targets, in whichever partitions. kInvalid says
-// why the view cannot go on.
-Task<Result<ViewSteps>> steps_for(World& world, lua::Interpreter& interpreter,
-                                  const service::View& view, const service::Feed::Item& item);
-
-// Whether FLUSHDB has made changes that no steps can express.
-[[nodiscard]] bool needs_rebuild(const service::View& view,
-                                 std::span<const service::Feed::Item> items);
 
 }  // namespace distkv::node

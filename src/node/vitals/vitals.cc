@@ -229,7 +229,8 @@ Task<Result<Answer>> Vitals::ask(NodeId node, char letter, wire::Json request) {
                                         letter + request.line(), kVitalsWithin)));
 }
 
-// A node whose full disk keeps its directory out of date answers too: it is needed most then.
+// This does not wait for a current directory. A node with a full disk cannot get one, and that is
+// when an operator needs the list most.
 Task<Result<admin::NodeList>> Vitals::list_nodes(admin::Call& call) {
     if (!node_.directory.state().exists()) {
         co_return call.fail(http::Problem::kNotReady, "this node does not know its cluster yet");
@@ -376,8 +377,7 @@ Task<Result<admin::EventList>> list_events(Running* node, admin::ListEvents want
 
 Task<void> submit_event(Running& node, Event event) {
     const directory::Command command = directory::NoteEvent{std::move(event)};
-    const auto noted = co_await node.directory.submit(
-        command, time::Budget::starting(node.world.mono_now(), kNoteWithin));
+    const auto noted = co_await node.directory.submit(command, node.world.budget(kNoteWithin));
     if (!noted) {
         node.world.log().warn("event_not_kept", {{"why", noted.error()}});
     }
@@ -408,7 +408,7 @@ bool EventNotes::note(Event event) {
 void EventNotes::add_to(std::vector<http::HttpRoute>& routes) {
     for (http::HttpRoute& route : routes | std::views::filter(changes_cluster)) {
         route.answer = [this, plain = route](const http::HttpTurn& turn) -> Task<http::HttpReply> {
-            // It has the time of the request, and so stands before what that has caused.
+            // The event gets the time at which the request began, so it sorts before its effects.
             const Hlc at = Hlc::at(node_.world.wall_now());
             http::HttpReply reply = co_await plain.answer(turn);
             if (reply.status < 300 && !reply.body.starts_with(R"({"changed":false)")) {

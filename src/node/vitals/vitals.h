@@ -1,7 +1,8 @@
 // What only a node itself knows: what it uses, what it has served in the last hour, and who its
 // clients are. Any node asks the others for these, so a browser needs to reach only one.
 //
-// A question (peer::Service::kVitals) is one letter and the request in JSON. So is the answer.
+// A question (peer::Service::kVitals) is one letter, followed by the request in JSON. The answer is
+// JSON.
 #pragma once
 
 #include "admin/api/nodes.h"
