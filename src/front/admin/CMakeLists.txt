@@ -6,6 +6,6 @@ distkv_module(admin TEST_DEPS node sim memory_engine
   PUBLIC api/backups.h api/cluster.h api/conflicts.h api/failover.h api/keyspaces.h api/nodes.h
     api/operation.h api/orphans.h api/regions.h api/requests.h api/residency.h api/secrets.h
     api/transactions.h api/views.h calls.h http_call.h keyspaces/history_text.h
-    keyspaces/less_protection.h keyspaces/new_keyspace.h keyspaces/prefix_search.h
+    keyspaces/less_protection.h keyspaces/new_keyspace.h
     routes/health_checks.h routes/routes.h secrets/trust.h status/backups_due.h
     status/cluster_status.h status/held_keys.h status/region_watch.h status/safety.h tls_facts.h)

@@ -7,12 +7,13 @@
 
 namespace distkv::admin {
 
-// Calls /v1/copies of one keyspace (service/copies.h). Each call may be repeated, so it is: while a
-// node or a partition does not answer, for up to a minute.
+// Calls /v1/copies of one keyspace (service/copies.h). All these calls are idempotent. So while a
+// node or a partition does not answer, they are repeated for up to a minute.
 
 class CopiesClient {
 public:
-    // It adds the endpoint and the login. Its kInvalid is final.
+    // Sends a question, after adding the endpoint and the login. An error of kInvalid is not
+    // retried.
     using Send = std::function<Task<Result<HttpCallResult>>(HttpQuestion)>;
 
     CopiesClient(World& world, Send send, std::string keyspace)
@@ -29,7 +30,7 @@ public:
     Task<Result<commands::FillCursor>> fill_cursor() const;
     // Hidden keys count too, such as locks and sequences.
     Task<Result<bool>> is_empty() const;
-    // The same, but escrow counters do not count, since no client can remove them.
+    // Like is_empty(), but escrow counters do not count, because no client can remove them.
     Task<Result<bool>> is_flushed() const;
     // Removes all keys and cursors. The keyspace must be primary and closed.
     Task<Result<void>> empty() const;
@@ -58,8 +59,9 @@ public:
         return {world_, send_, std::move(keyspace)};
     }
 
-    // Returns a success. Once the node has answered, a call is repeated for up to a minute.
-    // kInvalid: the node refuses. kNotFound: there is no such keyspace.
+    // Returns only answers with the status 200. A call that fails is repeated for up to a minute,
+    // but only if the node has ever answered, so that a wrong address fails at once. kInvalid means
+    // that the node refuses, and kNotFound that there is no such keyspace.
     Task<Result<HttpCallResult>> send(HttpQuestion question);
 
     template <class Request, class Answer>
@@ -71,7 +73,7 @@ public:
     }
 
     Task<Result<Settings>> settings_of(std::string keyspace);
-    // On success the node goes by the new setting.
+    // When this returns, the node that was asked has caught up with the new setting.
     Task<Result<void>> set(std::string keyspace, std::string word);
     Task<Result<void>> create(std::string keyspace, Settings settings);
 

@@ -40,7 +40,8 @@ HttpCallResult said_in(const wire::HttpResponse& response) {
     return said;
 }
 
-// Explains a wrong port. Users mix up ports, and the HTTP decoder can only say what it lacks.
+// Explains the error if the first bytes of the answer show a wrong port. Users often mix up the
+// ports, and the error of the HTTP decoder would not tell them so.
 Error explain(const Bytes& begin, Error error) {
     if (ByteView("HTTP/").starts_with(begin.substr(0, 5))) {
         return error;

@@ -35,9 +35,9 @@ struct HttpCallResult {
     [[nodiscard]] bool is_problem(http::Problem kind) const;
 };
 
-// Fails with kRetry if the server cannot be reached, kUnknown if it was asked and did not answer.
-// A call on behalf of a client has `hangs_up`. If that returns true, the call closes its own
-// sending side too, and still waits for the answer.
+// Fails with kRetry if the server cannot be reached, and with kUnknown if it was asked and did not
+// answer. A call on behalf of a client passes `hangs_up`. When that returns true, the call closes
+// its own sending side too, so that the server notices, and still waits for the answer.
 using HangsUp = std::function<Task<bool>()>;
 Task<Result<HttpCallResult>> http_call(World& world, HttpQuestion question, time::Budget budget,
                                        HangsUp hangs_up = {});

@@ -1,4 +1,4 @@
-// What a node knows about its own TLS. The world does the rest.
+// What a node knows about its own TLS settings. The encryption itself happens in world::Streams.
 #pragma once
 
 #include "time/instant.h"
@@ -12,7 +12,8 @@ struct TlsFacts {
     // When the first of the node's certificates expires. Null if it has none.
     std::function<WallTime()> expires = nullptr;
 
-    // Returns what world::Streams takes for a port for clients, of this node or of another.
+    // Returns the endpoint for a client port of this or another node, with "tls://" if it needs
+    // TLS.
     [[nodiscard]] std::string endpoint(const std::string& address) const;
 
     // Negative once a certificate has expired.

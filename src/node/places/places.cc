@@ -3,7 +3,6 @@
 #include <ranges>
 
 #include "admin/keyspaces/new_keyspace.h"
-#include "admin/keyspaces/prefix_search.h"
 #include "directory/branch.h"
 #include "directory/pins.h"
 #include "model/slot.h"

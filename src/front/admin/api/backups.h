@@ -15,7 +15,8 @@ struct ChildWords {
                 maybe({"id", id})};
     }
 };
-// A restore gives these to a keyspace when it creates it.
+// The settings that decide where the keys lie. A restore passes them when it creates the keyspace,
+// and applies the others afterwards.
 inline constexpr std::string_view kPlacingSettings[] = {
     "mode", "level", "partitions", "regions", "home", "replication", "allow", "parent", "prefix"};
 
@@ -46,8 +47,8 @@ inline constexpr Operation<NoteBackup, Changed> kNoteBackup{
     {"noteBackup", "PUT", "/v1/keyspaces/{name}/last-backup", Permission::kKeyspaceAdmin,
      "Records a backup, for LASTSAVE and the metrics.", R"({"until":1795169700})"}};
 
-// The answer is binary, and only for kAddSharedSettings. It has the hashes of passwords, but not
-// the key that signs tokens.
+// The answer is binary, and is meant as the body of kAddSharedSettings. It contains the hashes of
+// passwords, but not the key that signs tokens.
 inline constexpr Endpoint kReadSharedSettings{
     "readSharedSettings", "GET", "/v1/shared-settings", Permission::kClusterAdmin,
     "Returns the users, libraries and shared settings, for a backup. It also needs ACL LIST."};
@@ -59,7 +60,7 @@ struct SharedAdded {
         return {{"added", added}, {"kept", kept, "Those that the cluster has in another form."}};
     }
 };
-// The node adds only what is missing, and never the calling user. So all logins still work.
+// The node adds only what is missing, and never the calling user, so existing logins keep working.
 inline constexpr Operation<NoFields, SharedAdded> kAddSharedSettings{
     {"addSharedSettings", "POST", "/v1/shared-settings", Permission::kClusterAdmin,
      "Adds the users, libraries and shared settings of a backup. It also needs ACL SETUSER."}};

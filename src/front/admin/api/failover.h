@@ -15,7 +15,8 @@ struct CutOffRpo {
     }
 };
 
-// Upper bounds on the acknowledged writes that a failover loses.
+// The recovery point objective (RPO): upper bounds on the acknowledged writes that a failover
+// loses.
 struct RpoInfo {
     std::optional<std::uint64_t> ms;
     std::optional<std::uint64_t> writes;
@@ -27,7 +28,8 @@ struct RpoInfo {
     }
 };
 
-// From best to worst. A keyspace shows the way of its worst partition.
+// How a failover would proceed, from best to worst. A keyspace shows the way of its worst
+// partition.
 enum class FailoverWay : std::uint8_t {
     kPlanned,     // The home is up, and hands over.
     kLossless,    // It is silent, and a confirmed standby answers.

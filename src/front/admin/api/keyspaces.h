@@ -10,12 +10,14 @@ namespace distkv::admin {
 enum class SafetyState : std::uint8_t {
     kProtected,   // A standby that is up has every acknowledged write.
     kAsync,       // The keyspace wants no standby.
-    kOneRegion,   // It has no other region.
+    kOneRegion,   // The keyspace has no other region.
     kCatchingUp,  // It lacks a standby, but a region that is up may become one.
     kDegraded,    // It lacks one, and all other regions are silent or paused.
     kHomeSilent,  // No failover has been decided yet.
     kFailingOver,
-    kNoMajority,  // One of the last two, and the directory can neither begin nor end a failover.
+    // One of the two states above, while the directory has no majority and so can neither begin nor
+    // end a failover.
+    kNoMajority,
 };
 inline Choices choices_of(SafetyState /*any*/) {
     static constexpr std::string_view kNames[] = {"protected",    "async",      "one region",
@@ -33,7 +35,8 @@ struct SafetyInfo {
     }
 };
 
-// In the home region. A strong read asks only the leader, which holds a lease.
+// The numbers of replicas, and of those that a read and a write need, in the home region. A strong
+// read needs only the leader, which holds a lease.
 struct Quorums {
     std::uint64_t n = 0;
     std::uint64_t r = 0;

@@ -7,7 +7,8 @@
 
 namespace distkv::admin {
 
-// What only the node itself knows. A simulated node has no process, and says 0 for that.
+// The figures that only the node itself knows. A simulated node has no process, and reports 0 for
+// its CPU, memory and files.
 struct NodeVitals {
     std::uint64_t up_s = 0;
     std::uint64_t threads = 0;
@@ -93,7 +94,7 @@ struct ListSamples {
     }
 };
 
-// What one node has served in ten seconds, and how it was at their end.
+// What one node has served in a period of ten seconds, and its state at the end of that period.
 struct NodeSample {
     std::uint64_t at_s = 0;
     double requests_per_s = 0;
@@ -161,7 +162,7 @@ inline constexpr Operation<CloseClient, Changed> kCloseClient{
     {"closeClient", "DELETE", "/v1/cluster/nodes/{node}/clients/{id}", Permission::kClusterAdmin,
      "Closes the connection of a Redis client."}};
 
-// As directory::EventKind.
+// The values are the same as those of directory::EventKind.
 enum class EventKind : std::uint8_t { kFailover, kSplit, kNode, kHealth, kChange };
 inline constexpr std::string_view kEventKindNames[] = {"failover", "split", "node", "health",
                                                        "change"};

@@ -1,5 +1,7 @@
 #include "admin/api/operation.h"
 
+#include <ranges>
+
 #include "http/caller.h"
 
 namespace distkv::admin {
@@ -33,14 +35,12 @@ std::string_view name_in_braces(std::string_view segment) {
 }
 
 std::vector<std::string> field_names(const Fields& fields) {
-    std::vector<std::string> names;
-    for (const Field& field : fields) {
-        names.emplace_back(field.name);
-    }
-    return names;
+    return fields | std::views::transform(&Field::name) |
+           std::ranges::to<std::vector<std::string>>();
 }
 
-// A URL has only text: "7" and "true" are strings if the field takes one, else JSON.
+// A URL has no types. So "7" or "true" is taken as a string if the field accepts one, and is parsed
+// as JSON otherwise.
 Result<void> read_parameter(const Field& field, const std::string& text) {
     if (field.shape->read(Json(text), field.value)) {
         return {};
@@ -78,7 +78,7 @@ HttpRoute json_route(const Endpoint& endpoint, std::function<Fields()> request,
     const RequestParts parts(endpoint, request());
     http::Takes takes{parts.parameters};
     for (Field& field : takes.parameters) {
-        field.value = nullptr;  // The route outlives the request that it has pointed into.
+        field.value = nullptr;  // The route outlives the request that this points into.
     }
     if (!parts.body.empty()) {
         takes.body = [endpoint, request = std::move(request)] {
@@ -108,7 +108,7 @@ Result<void> read_request(const Endpoint& endpoint, const HttpTurn& turn, const 
         return {};
     }
     const Json body = TRY(wire::parse_json(turn.request.body));
-    if (endpoint.permission != Permission::kNode) {  // A newer node may say more.
+    if (endpoint.permission != Permission::kNode) {  // A node of a later release may send more.
         TRY(http::check_members(body, field_names(parts.body)));
     }
     return read_object(body, parts.body);

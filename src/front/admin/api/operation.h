@@ -49,7 +49,7 @@ struct Changed {
 
 // ---- The server's side
 
-// One request, while it is answered.
+// The context of one request while it is being answered.
 struct Call {
     const http::HttpTurn& turn;
     std::optional<http::Problem> problem = {};
@@ -65,11 +65,13 @@ struct Call {
     [[nodiscard]] http::HttpReply refusal(const Error& error) const;
 };
 
-// Turns an error into a problem. Only routes with binary bodies call this directly.
+// Wraps a handler, and turns its error into an HTTP problem. Only routes with binary bodies call
+// this directly.
 using Respond = std::function<Task<Result<http::HttpReply>>(Call&)>;
 http::HttpAnswer answer_by(Respond respond);
 
-// For route(). Unknown and repeated members are refused: a misspelt "keyspace" would mean all.
+// These two are the parts of route() that need not be templates. read_request() refuses unknown and
+// repeated members of the body, because a misspelt "keyspace" would otherwise mean all keyspaces.
 Result<void> read_request(const Endpoint& endpoint, const http::HttpTurn& turn,
                           const Fields& request);
 http::HttpRoute json_route(const Endpoint& endpoint, std::function<Fields()> request,
@@ -104,7 +106,8 @@ HttpQuestion question_for(const Operation<Request, Answer>& operation,
     return write_request(operation, request.fields(), std::move(at));
 }
 
-// Returns kInvalid if the node refuses the request or the answer has another shape, else kRetry.
+// Fails with kInvalid if the node has refused the request or the answer has another shape, and with
+// kRetry for any other status than 200.
 Result<void> read_answer(const Endpoint& endpoint, const HttpCallResult& said,
                          const http::Shape& shape, void* answer);
 

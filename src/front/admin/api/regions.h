@@ -129,7 +129,8 @@ inline constexpr Operation<NoFields, LagList> kReplicationLag{
     {"getLag", "GET", "/v1/lag", Permission::kMonitor,
      "Shows how far each region lags behind the home of each keyspace."}};
 
-// If two nodes have led a partition, the verdict that stands later here counts.
+// If two nodes report on the same partition after a change of leader, the verdict that is declared
+// later here wins.
 enum class Likeness : std::uint8_t { kNotCompared, kComparing, kOneRegion, kEqual, kDiffer };
 inline Choices choices_of(Likeness /*any*/) {
     static constexpr std::string_view kNames[] = {"not compared", "comparing", "one region",

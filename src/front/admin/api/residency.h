@@ -16,7 +16,7 @@ struct PinInfo {
     }
 };
 
-// What one node's calls have carried.
+// The traffic of one keyspace between one node and one region.
 struct LedgerLine {
     std::string keyspace;
     std::string way;

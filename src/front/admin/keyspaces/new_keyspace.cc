@@ -17,7 +17,8 @@ constexpr Duration kStandbysWithin = std::chrono::seconds(5);
 constexpr Duration kLookForStandbysEvery = std::chrono::milliseconds(20);
 constexpr Duration kAskHomeAgainAfter = std::chrono::milliseconds(100);
 
-// A node that has just started has the others' answers up to two seconds before their probes.
+// A node that has just started gets answers to its own probes up to two seconds before it gets the
+// others' probes. So a known clock offset also counts as a sign of life.
 bool is_reachable(const control::Probes& probes, NodeId node) {
     const bool has_only_answered = !probes.heard_ago(node) && probes.clocks().offset_of(node);
     return (probes.is_up(node) || has_only_answered) &&
@@ -85,8 +86,7 @@ Result<void> check_keyspace_name(std::string_view name) {
     }
     for (const std::string_view prefix : {std::string_view("_orphans."), directory::kViewPrefix}) {
         if (name.starts_with(prefix)) {
-            return fail(Errc::kInvalid,
-                        "name: the prefix '" + std::string(prefix) + "' is reserved");
+            return fail(Errc::kInvalid, "name: the prefix '{}' is reserved", prefix);
         }
     }
     return {};
@@ -147,7 +147,9 @@ Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableCloc
     const auto runs_ahead = [&](const auto& member) { return probes.runs_ahead(member.id); };
     if (there.members.empty() || !std::ranges::all_of(there.members, runs_ahead)) {
         std::erase_if(there.members, runs_ahead);
-    } else if (check_keyspace_name(create.name)) {  // Orphans and views stay with their source.
+    } else if (check_keyspace_name(create.name)) {
+        // Only a user can choose another region. Views and lists of orphans, whose names fail that
+        // check, must stay with their source.
         return fail(Errc::kInvalid,
                     "the timestamps of the home region are ahead of the time; name another region "
                     "first, or see `distkv cluster status`");
@@ -182,6 +184,31 @@ Task<void> await_standbys(World& world, const directory::State& directory,
             break;
         }
     }
+}
+
+Task<Result<bool>> has_key_with(World& world, coordinator::Coordinator& coordinator,
+                                KeyspaceId keyspace, Bytes prefix) {
+    const auto context = [&] {
+        return model::Context{.keyspace = keyspace,
+                              .passes_closed = true,
+                              .budget = world.budget(time::kDefaultTimeout)};
+    };
+    // The count succeeds only once every partition has this node's version of the policy, and so
+    // refuses the prefix. The scan must begin after that, because it waits only for the intents
+    // that exist when it arrives.
+    static_cast<void>(CO_TRY(co_await coordinator.count_keys(context())));
+    const auto has_it = [&prefix](const model::ScannedKey& one) {
+        return model::placing_name(one.key).starts_with(prefix);
+    };
+    for (std::optional next = model::ScanPlace(); next;) {
+        const model::ScanPage page =
+            CO_TRY(co_await coordinator.scan(context(), *next, model::kScanKeysMax, {}, true));
+        if (std::ranges::any_of(page.keys, has_it)) {
+            co_return true;
+        }
+        next = page.next;
+    }
+    co_return false;
 }
 
 }  // namespace distkv::admin

@@ -3,6 +3,7 @@
 
 #include "clock/durable_clock.h"
 #include "control/probes/probes.h"
+#include "coordinator/coordinator.h"
 #include "directory/state.h"
 #include "time/budget.h"
 #include "world/world.h"
@@ -19,11 +20,12 @@ struct NewKeyspace {
     bool is_async = false;                     // The caller will make it so.
 };
 
-// Refuses the names that the directory would take, but that a user must not give.
+// Refuses the names that the directory would accept, but that a user must not give.
 Result<void> check_keyspace_name(std::string_view name);
 
-// A keyspace whose first home is dead has no copy that could take over. So call this before
-// planned() chooses a home. It waits until that region answers, or the probes show that it is dead.
+// Waits until the region that would become the home answers, or the probes show that it is down.
+// Call this before planned(): a keyspace that is created with a dead home has no copy that could
+// take over.
 Task<Result<void>> await_living_home(World& world, control::DirectoryClient& directory,
                                      const control::Probes& probes, time::Budget budget);
 
@@ -31,9 +33,17 @@ Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableCloc
                                           const directory::State& directory,
                                           const control::Probes& probes);
 
-// Waits until a new keyspace would survive the loss of its home, so that its first writes do. Gives
-// up after a few seconds, as semi-sync does, and at once if no other region is up.
+// Waits until a new keyspace has its standbys, so that even its first writes would survive the loss
+// of its home. Like semi-sync, it gives up after a few seconds, and at once if no other region is
+// up.
 Task<void> await_standbys(World& world, const directory::State& directory,
                           const control::Probes& probes, std::string name, time::Budget budget);
+
+// Searches a keyspace for keys with a prefix that a new child is to take over (decision 52).
+// Returns whether the keyspace has such a key. Hidden keys count, and so do those of committed
+// transactions. If this node's directory already has the child, each partition refuses new keys
+// with the prefix before it is searched, so the answer stays true.
+Task<Result<bool>> has_key_with(World& world, coordinator::Coordinator& coordinator,
+                                KeyspaceId keyspace, Bytes prefix);
 
 }  // namespace distkv::admin

@@ -55,7 +55,8 @@ Result<void> check_scripts(const Parts& parts, const directory::Policy& policy) 
     return policy.compensation.empty() ? Result<void>() : lua.check(policy.compensation);
 }
 
-// Every node listens to the channels of the databases.
+// Sets the time from which the pin applies. A numbered database cannot be pinned, because every
+// node listens to its channels.
 Result<void> stamp_pin(const Parts& parts, const std::string& name, directory::Pin& pin) {
     if (service::database_named(name) && pin.is_set()) {
         return fail(Errc::kInvalid,
@@ -78,9 +79,8 @@ Result<void> check_second_number(const std::string& name, const directory::Polic
 // A new keyspace with a pin lies in the allowed regions that take data, unless others are named.
 Result<void> place_inside_pin(const Parts& parts, const CreateKeyspace& request,
                               KeyspaceDraft& draft) {
-    const auto allow = request.settings.values.find("allow");
     if (const directory::Keyspace* const parent = draft.state.find(draft.policy.parent);
-        parent != nullptr && (allow == request.settings.values.end() || !allow->second)) {
+        parent != nullptr && !request.settings.has("allow")) {
         draft.allowed = draft.policy.pin.regions = parent->pin.regions;
     }
     if (!draft.policy.pin.is_set()) {
@@ -96,7 +96,8 @@ Result<void> place_inside_pin(const Parts& parts, const CreateKeyspace& request,
                : stamp_pin(parts, request.name, draft.policy.pin);
 }
 
-// Each mode has its own defaults. Between active and global, this is the first of two steps.
+// Changes the mode, with the defaults that the new mode has. A change between active and global
+// goes through primary, and this makes only that first step.
 Result<void> give_new_mode(const directory::Keyspace& keyspace, KeyspaceDraft& draft) {
     directory::Policy& policy = draft.policy;
     const Mode from = policy.is_global() ? keyspace.strictest_mode() : keyspace.mode();
@@ -134,7 +135,8 @@ void give_default_partitions(const std::string& name, KeyspaceDraft& draft) {
     }
 }
 
-// In one partition every command is atomic, and programs may have come to rely on that.
+// Sets the wanted number of partitions. With one partition every command is atomic, and programs
+// may have come to rely on that. So a keyspace that begins to split becomes atomic as a whole.
 void want_partitions(const directory::Keyspace& keyspace, std::uint64_t number,
                      directory::Policy& policy) {
     const bool is_fixed = policy.growth == directory::Growth::kFixed;
@@ -188,7 +190,7 @@ Result<directory::Command> unchecked_command_for(const Parts& parts, const Chang
     }
     if (const auto stays = std::ranges::find_first_of(draft.regions, keyspace.regions);
         keyspace.has_active() && stays != draft.regions.end()) {
-        draft.home = *stays;  // The directory wants such a region first.
+        draft.home = *stays;  // The directory requires a remaining region to come first.
     }
     const bool keeps_regions = draft.regions.empty();
     std::vector<RegionId> regions =
@@ -244,8 +246,7 @@ Result<directory::CreateKeyspace> command_for(const Parts& parts, const CreateKe
     }
     wanted.partitions = *draft.partitions;
     TRY(check_partitions_of_database(wanted.name, draft));
-    if (const auto atomic = request.settings.values.find("atomic");
-        atomic == request.settings.values.end() || !atomic->second) {
+    if (!request.settings.has("atomic")) {
         draft.policy.is_atomic = draft.policy.growth != directory::Growth::kFixed;
     }
     wanted.replication = draft.policy.replication_factor;
@@ -339,7 +340,8 @@ Result<directory::RenameKeyspace> rename_command(const directory::State& state,
     const model::SharedSettings& settings = state.contents().settings;
     directory::RenameKeyspace command{TRY(find_keyspace(state, request.name)), request.name,
                                       request.to, settings.version};
-    static_cast<void>(TRY(directory::State(state).apply(command)));  // Its reasons come first.
+    // The command is tried on a copy, so that the directory's reasons come before those of users.
+    static_cast<void>(TRY(directory::State(state).apply(command)));
     for (const auto& [name, text] : settings.texts) {
         if (name.starts_with(access::kUserSetting)) {
             const access::User user =
@@ -365,8 +367,8 @@ Task<std::optional<NodeId>> find_lagging_node(const Parts& parts, time::Budget b
 
 }  // namespace
 
-// The directory remembers only one former name, so all nodes must know of any earlier rename. That
-// also covers the new name, if it is another keyspace's former one.
+// The directory remembers only one former name of each keyspace, so all nodes must have seen every
+// earlier rename before the next. That also makes it safe to take another keyspace's former name.
 Task<Result<Changed>> rename_keyspace(const Parts& parts, RenameKeyspace request, Call& call) {
     CO_TRY(call.authorize({{"name", request.to}}));
     const time::Budget budget =

@@ -9,8 +9,9 @@ namespace distkv::admin {
 Result<directory::CreateKeyspace> command_for(const Parts& parts, const CreateKeyspace& request);
 Result<directory::Command> command_for(const Parts& parts, const ChangeSetting& request);
 
-// A node serves the database numbers that it knows, also while it is cut off and just after a
-// start. If a number went to another keyspace without it, its clients would use the wrong one.
+// Fails if a node is silent. A node serves the database numbers that it knows even while it is cut
+// off, or has just started. If a number went to another keyspace meanwhile, that node's clients
+// would use the wrong keyspace.
 Result<void> check_number_can_go(const Parts& parts, std::uint64_t number);
 
 // Gives a keyspace another name, so that no user gains or loses access, and no write goes to

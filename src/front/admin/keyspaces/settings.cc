@@ -15,13 +15,12 @@
 namespace distkv::admin {
 
 using directory::Policy;
+using directory::Protection;
 using directory::RegionId;
 using directory::State;
 using wire::Json;
 
 namespace {
-
-// Parses and shows the settings `allow`, `tags`, `sun` and their kin.
 
 using HomesByWord = std::vector<std::pair<std::string, RegionId>>;
 
@@ -183,6 +182,27 @@ Result<void> choose(const Json& value, Choices choices, T& into) {
     return {};
 }
 
+// A setting that is one member of the policy is named by its path of pointers to members.
+template <auto... kPath>
+auto& member_at(auto& policy) {
+    return (policy.*....*kPath);
+}
+
+template <const auto& kNames, auto... kPath>
+Result<void> parse_choice(const Json& value, KeyspaceDraft& draft) {
+    return choose(value, kNames, member_at<kPath...>(draft.policy));
+}
+
+template <const auto& kNames, auto... kPath>
+Json show_choice(const Policy& policy, const State& /*state*/) {
+    return Json(kNames[static_cast<std::size_t>(member_at<kPath...>(policy))]);
+}
+
+template <auto... kPath>
+Json show_duration(const Policy& policy, const State& /*state*/) {
+    return Json(history_text(member_at<kPath...>(policy)));
+}
+
 Result<void> require(bool holds, std::string otherwise) {
     return holds ? Result<void>() : fail(Errc::kInvalid, std::move(otherwise));
 }
@@ -283,14 +303,10 @@ constexpr Setting kKeyspaceSettings[] = {
     {.name = "sun_patience", .example = "5m", .by_default = "`5m`",
      .help = "How long a region must have kept up, and been the better home, before the sun moves.",
      .parse = parse_sun_patience,
-     .show = [](const Policy& policy, const State&) {
-         return Json(history_text(policy.sun.patience_ms));
-     }},
+     .show = show_duration<&Policy::sun, &directory::Sun::patience_ms>},
     {.name = "sun_dry_run", .type = kFlag, .example = "true", .by_default = "`false`",
      .help = "Whether the sun only logs the moves that it would make.",
-     .parse = [](const Json& value, KeyspaceDraft& draft) {
-         return choose(value, kFlagValues, draft.policy.sun.is_dry_run);
-     },
+     .parse = parse_choice<kFlagValues, &Policy::sun, &directory::Sun::is_dry_run>,
      .show = [](const Policy& policy, const State&) { return Json(policy.sun.is_dry_run); }},
     {.name = "database", .type = kNumber, .example = "16", .by_default = "`0`",
      .help = "A number from 16 on that selects it too, as in redis://host/16; 0 means none.",
@@ -311,12 +327,8 @@ constexpr Setting kKeyspaceSettings[] = {
      .help = "Where an idempotency key stops a second run: keyspace, or regional, which an active "
              "keyspace needs.",
      .is_new = true,
-     .parse = [](const Json& value, KeyspaceDraft& draft) {
-         return choose(value, kIdempotentIn, draft.policy.has_regional_idempotency);
-     },
-     .show = [](const Policy& policy, const State&) {
-         return Json(kIdempotentIn[policy.has_regional_idempotency ? 1 : 0]);
-     }},
+     .parse = parse_choice<kIdempotentIn, &Policy::has_regional_idempotency>,
+     .show = show_choice<kIdempotentIn, &Policy::has_regional_idempotency>},
     {.name = "partitions", .type = kCount, .example = "64",
      .by_default = "`auto`; `64` with mode=active, audit=on or tags, which cannot split",
      .help = "A power of two, which can be raised; or auto or sharded, to grow by itself.",
@@ -334,26 +346,18 @@ constexpr Setting kKeyspaceSettings[] = {
      .parse = [](const Json& value, KeyspaceDraft& draft) {
          return store(parse_history(*value.text()), draft.policy.history_ms);
      },
-     .show = [](const Policy& policy, const State&) {
-         return Json(history_text(policy.history_ms));
-     }},
+     .show = show_duration<&Policy::history_ms>},
     {.name = "journal", .example = "24h", .by_default = "`0s`",
      .help = "How long changes are kept for change data capture (feeds): 90s, 15m, 24h, 30d or "
              "forever. 0s keeps none.",
      .parse = [](const Json& value, KeyspaceDraft& draft) {
          return store(parse_history(*value.text()), draft.policy.journal_ms);
      },
-     .show = [](const Policy& policy, const State&) {
-         return Json(history_text(policy.journal_ms));
-     }},
+     .show = show_duration<&Policy::journal_ms>},
     {.name = "audit", .example = "on", .by_default = "`off`",
      .help = "Whether nodes sign the journal, so that `distkv audit verify` shows tampering.",
-     .parse = [](const Json& value, KeyspaceDraft& draft) {
-         return choose(value, kOffOrOn, draft.policy.is_audited);
-     },
-     .show = [](const Policy& policy, const State&) {
-         return Json(kOffOrOn[policy.is_audited ? 1 : 0]);
-     }},
+     .parse = parse_choice<kOffOrOn, &Policy::is_audited>,
+     .show = show_choice<kOffOrOn, &Policy::is_audited>},
     {.name = "access", .example = "readonly", .by_default = "`readwrite`",
      .help = "What clients may do: readwrite, readonly or closed. A restore or an import sets it.",
      .parse = [](const Json& value, KeyspaceDraft& draft) {
@@ -361,9 +365,7 @@ constexpr Setting kKeyspaceSettings[] = {
          draft.policy.access = static_cast<model::Access>(found - std::begin(kAccessNames));
          return require(found != std::end(kAccessNames), "must be readwrite, readonly or closed");
      },
-     .show = [](const Policy& policy, const State&) {
-         return Json(std::string(kAccessNames[std::to_underlying(policy.access)]));
-     }},
+     .show = show_choice<kAccessNames, &Policy::access>},
     {.name = "level", .example = "session",
      .by_default = "`session` with several regions, else `strong`",
      .help = "The default level of requests: any but bounded.",
@@ -405,12 +407,8 @@ constexpr Setting kKeyspaceSettings[] = {
      }},
     {.name = "acknowledge", .example = "semi-sync", .by_default = "`semi-sync`",
      .help = "Which other regions a write waits for: async, semi-sync or sync.",
-     .parse = [](const Json& value, KeyspaceDraft& draft) {
-         return choose(value, kAcknowledge, draft.policy.protection.acknowledge);
-     },
-     .show = [](const Policy& policy, const State&) {
-         return Json(kAcknowledge[std::to_underlying(policy.protection.acknowledge)]);
-     }},
+     .parse = parse_choice<kAcknowledge, &Policy::protection, &Protection::acknowledge>,
+     .show = show_choice<kAcknowledge, &Policy::protection, &Protection::acknowledge>},
     {.name = "standby", .example = "nearest", .by_default = "`nearest`",
      .help = "The region that semi-sync prefers as its standby, or nearest.",
      .parse = [](const Json& value, KeyspaceDraft& draft) {
@@ -426,39 +424,25 @@ constexpr Setting kKeyspaceSettings[] = {
      }},
     {.name = "failover", .example = "lossless", .by_default = "`lossless`",
      .help = "When a silent home is replaced automatically: lossless, always or manual.",
-     .parse = [](const Json& value, KeyspaceDraft& draft) {
-         return choose(value, kFailoverRules, draft.policy.protection.failover);
-     },
-     .show = [](const Policy& policy, const State&) {
-         return Json(kFailoverRules[std::to_underlying(policy.protection.failover)]);
-     }},
+     .parse = parse_choice<kFailoverRules, &Policy::protection, &Protection::failover>,
+     .show = show_choice<kFailoverRules, &Policy::protection, &Protection::failover>},
     {.name = "failback", .type = kFlag, .example = "true", .by_default = "`false`",
      .help = "Whether a former home takes over again when it returns.",
-     .parse = [](const Json& value, KeyspaceDraft& draft) {
-         return choose(value, kFlagValues, draft.policy.protection.fails_back);
-     },
+     .parse = parse_choice<kFlagValues, &Policy::protection, &Protection::fails_back>,
      .show = [](const Policy& policy, const State&) { return Json(policy.protection.fails_back); }},
     {.name = "orphans", .example = "review", .by_default = "`review`",
      .help = "How lost writes are resolved: review, newest, first-write, sum, minimum, union or "
              "saga:FILE.",
      .parse = parse_orphans,
-     .show = [](const Policy& policy, const State&) {
-         return Json(kOrphanRules[std::to_underlying(policy.protection.orphans)]);
-     }},
+     .show = show_choice<kOrphanRules, &Policy::protection, &Protection::orphans>},
     {.name = "atomic", .example = "keyspace",
      .by_default = "`keyspace`; `partition` if `partitions` is a number",
      .help = "Where MSET, MGET, DEL and their kin are atomic: in each partition, or the keyspace.",
-     .parse = [](const Json& value, KeyspaceDraft& draft) {
-         return choose(value, kAtomicIn, draft.policy.is_atomic);
-     },
-     .show = [](const Policy& policy, const State&) {
-         return Json(kAtomicIn[policy.is_atomic ? 1 : 0]);
-     }},
+     .parse = parse_choice<kAtomicIn, &Policy::is_atomic>,
+     .show = show_choice<kAtomicIn, &Policy::is_atomic>},
     {.name = "commit_wait", .type = kFlag, .example = "true", .by_default = "`false`",
      .help = "Whether timestamps follow true time. Every node needs a bound on its clock error.",
-     .parse = [](const Json& value, KeyspaceDraft& draft) {
-         return choose(value, kFlagValues, draft.policy.commit_wait);
-     },
+     .parse = parse_choice<kFlagValues, &Policy::commit_wait>,
      .show = [](const Policy& policy, const State&) { return Json(policy.commit_wait); }},
 };
 // clang-format on

@@ -12,7 +12,7 @@ inline constexpr std::string_view kNearest = "nearest";  // The standby, if no r
 // What the settings of one request are applied to. Only the policy starts with present values.
 struct KeyspaceDraft {
     const directory::State& state;
-    // A mode that is named has no span yet. That follows from the regions.
+    // A global mode has no regions here yet; the caller fills them in.
     directory::Policy policy;
     std::vector<directory::RegionId> regions = {};
     directory::RegionId home = {};
@@ -21,8 +21,8 @@ struct KeyspaceDraft {
 };
 
 struct Setting {
-    // In JSON. A flag may also be "true" or "false", a size a number or a string like "1gb", and a
-    // count a number or a word.
+    // The type in JSON. A flag may also be the string "true" or "false", a size is a number or a
+    // string like "1gb", and a count is a number or a word.
     enum class Type : std::uint8_t { kText, kNumber, kFlag, kSize, kList, kCount };
 
     std::string_view name;
@@ -30,12 +30,12 @@ struct Setting {
     std::string_view example;  // As on the command line.
     std::string_view by_default;
     std::string_view help;
-    bool is_fixed = false;  // Only a new keyspace can be given it.
+    bool is_fixed = false;  // It can be set only when a keyspace is created.
     bool is_new = false;    // A node of release 1.0 does not know it, and so does not show it.
 
     // Checks a value of that type, and stores it.
     Result<void> (*parse)(const wire::Json& value, KeyspaceDraft& draft);
-    // Null unless it is a part of the policy.
+    // Returns the present value. It is null for settings that are not shown from the policy.
     wire::Json (*show)(const directory::Policy& policy, const directory::State& state) = nullptr;
 
     // Returns the JSON for a value on the command line.
@@ -50,6 +50,9 @@ struct SettingValues {
 
     // Takes "history=24h", and returns its row.
     Result<const Setting*> take(const std::string& word, bool is_new_keyspace);
+    [[nodiscard]] bool has(std::string_view name) const {
+        return values.contains(name) && values.at(name);
+    }
     [[nodiscard]] std::string text(std::string_view name) const;
     Result<void> apply_to(KeyspaceDraft& draft) const;
 

@@ -19,7 +19,8 @@ namespace {
 
 using SharedTexts = decltype(model::SharedSettings::texts);
 
-// It begins with no '{', so the audit log does not keep it.
+// The format of the shared settings in a backup. It does not begin with '{', so the audit log does
+// not take it for JSON and record it.
 constexpr auto kSharedTexts = [](auto& f, auto& texts) {
     constexpr base::BytesUpTo kText{model::kSharedBytesMax};
     f.version(1);
@@ -51,7 +52,8 @@ std::vector<std::string> words_for(const directory::State& state,
         policy.values["orphans"] = "saga:" + keyspace.compensation;
     }
     if (keyspace.database == 0) {
-        policy.values.erase("database");  // A restore takes no number away from its keyspace.
+        // A restore must not remove the number that its target has.
+        policy.values.erase("database");
     }
     if (keyspace.prefix.empty()) {
         policy.values.erase("parent");
@@ -62,7 +64,7 @@ std::vector<std::string> words_for(const directory::State& state,
     for (const auto& [name, value] : policy.values) {
         words.push_back(fmt::format("{}={}", name, policy.text(name)));
     }
-    // A restore sets them one by one, and the audit needs its journal.
+    // A restore applies the settings one by one, and the audit needs a journal, so it comes last.
     if (std::erase(words, "audit=on") > 0) {
         words.emplace_back("audit=on");
     }
@@ -89,7 +91,7 @@ Task<Result<SettingWords>> get_setting_words(const Parts& parts, const KeyspaceR
     co_return SettingWords{words_for(state, *state.find(id)), std::move(children)};
 }
 
-// It also forgets the keyspaces that are gone.
+// Records the time of a backup. It also removes the records of keyspaces that no longer exist.
 Result<Commands> note_backup(const Parts& parts, const NoteBackup& request) {
     const KeyspaceId id = TRY(find_keyspace(parts.state(), request.name));
     service::Cluster& cluster = parts.service.cluster();
@@ -114,7 +116,8 @@ Result<Commands> note_backup(const Parts& parts, const NoteBackup& request) {
     return Commands{std::move(command)};
 }
 
-// The cluster's key would let a thief of the backup forge logins and join nodes.
+// Backups include users, but not the cluster's keys: those would let a thief of the backup forge
+// logins and join nodes.
 bool is_backed_up(std::string_view name) {
     return name.starts_with(access::kUserSetting)
                ? access::is_user_name(name.substr(access::kUserSetting.size()))

@@ -15,8 +15,8 @@ namespace distkv::admin {
 
 namespace {
 
-// What waits for an operator while all nodes serve. /health must not know of it: a load balancer
-// would take every node out.
+// Adds the problems that wait for an operator although all nodes serve. They must not affect
+// /health, or a load balancer would remove every node.
 void add_chores(const Parts& parts, ClusterInfo& info) {
     std::string chores;
     if (std::ranges::any_of(info.nodes, [&parts](const NodeInfo& each) {
@@ -41,7 +41,8 @@ void add_chores(const Parts& parts, ClusterInfo& info) {
 Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/, Call& call) {
     const bool is_left_behind =
         parts.state().exists() && parts.probes.is_left_behind(parts.state());
-    if (!is_left_behind) {  // What it knows of nodes and their disks is still current.
+    // A node that is left behind still knows the present state of nodes and disks.
+    if (!is_left_behind) {
         CO_TRY(check_ready(parts, call));
     }
     ClusterInfo info = cluster_info(parts.state(), parts.probes);
@@ -70,7 +71,7 @@ Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/,
     for (const std::string& warning : secrets_warnings(parts.state(), parts.service, parts.tls)) {
         info.verdict += " " + warning;
     }
-    if (info.healthy) {  // An unhealthy cluster would keep this waiting.
+    if (info.healthy) {  // In an unhealthy cluster, these questions would wait for their timeouts.
         info.verdict += co_await verdict_on_parked(parts, call);
     }
     add_chores(parts, info);
@@ -82,12 +83,9 @@ Task<Result<RebalancePlan>> show_rebalancing(const Parts& parts, NoFields /*requ
     co_return rebalance_plan(parts.state(), parts.probes);
 }
 
-Result<Commands> drain_node(const Parts& /*parts*/, const NodeRequest& request) {
-    return Commands{directory::Drain{request.node}};
-}
-
-Result<Commands> undrain_node(const Parts& /*parts*/, const NodeRequest& request) {
-    return Commands{directory::Undrain{request.node}};
+template <class Command>
+Result<Commands> command_on_node(const Parts& /*parts*/, const NodeRequest& request) {
+    return Commands{Command{request.node}};
 }
 
 Result<Commands> remove_node(const Parts& parts, const RemoveNode& request) {
@@ -191,8 +189,7 @@ std::uint64_t requests_in(const metrics::Histogram& times) {
 // Leaves `traffic` as it is unless the node answers in time.
 Task<void> ask_for_traffic(World& world, HttpQuestion question, NodeTraffic& traffic) {
     constexpr Duration kTimeout = std::chrono::milliseconds(500);
-    const auto said = co_await http_call(world, std::move(question),
-                                         time::Budget::starting(world.mono_now(), kTimeout));
+    const auto said = co_await http_call(world, std::move(question), world.budget(kTimeout));
     if (const auto its = answer_in(kTraffic, said.value_or(HttpCallResult()));
         its && its->nodes.size() == 1) {
         traffic = its->nodes.front();
@@ -235,8 +232,8 @@ Task<Result<Traffic>> show_traffic(const Parts& parts, TrafficRequest request, C
 Routes cluster_routes(const Parts& parts) {
     return {route(kClusterStatus, parts, show_cluster),
             route(kRebalancePlan, parts, show_rebalancing),
-            change_route(kDrainNode, parts, drain_node),
-            change_route(kUndrainNode, parts, undrain_node),
+            change_route(kDrainNode, parts, command_on_node<directory::Drain>),
+            change_route(kUndrainNode, parts, command_on_node<directory::Undrain>),
             change_route(kRemoveNode, parts, remove_node),
             route(kSetHealing, parts, set_healing),
             change_route(kMoveReplica, parts, move_replica),

@@ -51,22 +51,24 @@ Result<std::optional<KeyspaceId>> active_keyspace(const directory::State& state,
         return state.find(id)->may_have_conflicts() ? std::optional(id) : std::nullopt;
     }
     std::optional<KeyspaceId> only;
-    std::string names;
-    bool are_several = false;
+    std::vector<std::string> names;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         if (keyspace.rules().merges && keyspace.state == directory::KeyspaceState::kLive) {
-            names += (only ? ", " : "") + keyspace.name;
-            are_several = std::exchange(only, id).has_value();
+            names.push_back(keyspace.name);
+            only = id;
         }
     }
-    if (are_several) {
-        return fail(Errc::kInvalid, "several keyspaces are active (" + names +
-                                        "); name one with --keyspace, or `keyspace` over HTTP");
+    if (names.size() > 1) {
+        return fail(
+            Errc::kInvalid,
+            "several keyspaces are active ({}); name one with --keyspace, or `keyspace` over HTTP",
+            base::joined(names, ", "));
     }
     return only;
 }
 
-// Returns the context for a region's own log. The coordinator would go around a silent region.
+// Returns the context for reading one region's own log of conflicts. It fails if that region is
+// silent, because the coordinator would then read another region's log instead.
 Result<model::Context> context_in(const Parts& parts, KeyspaceId id, model::RegionId region) {
     const auto has_leader = [&](GroupId group) {
         return parts.probes.leader_of(group) != NodeId{};
@@ -74,10 +76,9 @@ Result<model::Context> context_in(const Parts& parts, KeyspaceId id, model::Regi
     if (!std::ranges::all_of(parts.state().branches_in(id, region), has_leader)) {
         return fail(Errc::kRetry, "the region is silent");
     }
-    return model::Context{
-        .keyspace = id,
-        .client = {.region = region},
-        .budget = time::Budget::starting(parts.world.mono_now(), kConflictLogTimeout)};
+    return model::Context{.keyspace = id,
+                          .client = {.region = region},
+                          .budget = parts.world.budget(kConflictLogTimeout)};
 }
 
 Task<Result<ConflictGaps>> search_regions(const Parts& parts, const ListConflicts& request,
@@ -142,7 +143,8 @@ Task<Result<ConflictReport>> report_conflicts(const Parts& parts, const ListConf
     co_return report;
 }
 
-// It restores in the region whose row names the latest winner, as the list shows it.
+// Restores the loser in the region that knows the latest winner, which is the winner that the list
+// shows.
 Task<Result<ConflictInfo>> restore_conflict(const Parts& parts, const RestoreConflict& request,
                                             Call& call) {
     CO_TRY(check_ready(parts, call));
@@ -203,8 +205,8 @@ Result<model::Context> context_to_release(const directory::State& state, std::st
     return model::Context{.keyspace = id, .client = {.region = std::ranges::min(keyspace.regions)}};
 }
 
-// A counter that the dropped region has made may have reached only another survivor, so the scan
-// waits for what the others have.
+// The scan is a bounded read, so it waits for the writes of the other regions. A counter that the
+// dropped region has made may have reached only one of them.
 Task<Result<model::ScanPage>> scan_counters(const Parts& parts, model::Context context,
                                             std::string from) {
     model::ScanPlace place;
@@ -218,7 +220,8 @@ Task<Result<model::ScanPage>> scan_counters(const Parts& parts, model::Context c
                                               model::Hidden::kCounter);
 }
 
-// To list a counter is to release it with no units agreed. So both wait for the same conditions.
+// Listing uses the same operation as releasing, with 0 units agreed. So both are subject to the
+// same conditions.
 Task<Result<FrozenPage>> release_frozen(const Parts& parts, const ReleaseFrozen& request,
                                         Call& call) {
     const auto budget = CO_TRY(co_await confirm_caller(parts.directory, parts.service, call));
@@ -253,9 +256,8 @@ Task<Result<FrozenPage>> release_frozen(const Parts& parts, const ReleaseFrozen&
                                                       : std::unexpected(answers[i].error());
         if (!units && request.release && ops.size() > 1) {
             co_return fail(Errc::kUnknown,
-                           "some counters may be released, and it is safe to "
-                           "repeat this: " +
-                               units.error().detail);
+                           "some counters may be released, and it is safe to repeat this: {}",
+                           units.error().detail);
         }
         if (CO_TRY(units) > 0) {
             auto& list = *units <= agreed[i].units ? page.released : page.frozen;

@@ -145,7 +145,8 @@ Task<Result<ParkedSagas>> list_parked_sagas(const Parts& parts, NoFields /*reque
     co_return list;
 }
 
-// Status is polled, so other nodes are asked only if their probes give a reason, or cannot yet.
+// The status is polled often, so other nodes are asked only if their probes report something
+// parked. Below feature level 2 the probes cannot report that.
 bool may_have_parked(const Parts& parts, NodeId node, control::Condition what) {
     return parts.state().cluster().feature_level < model::kFeatureLevel2 ||
            parts.probes.reports(node, what);
@@ -195,7 +196,7 @@ Task<std::string> verdict_on_sagas(const Parts& parts, Call& call) {
 
 }  // namespace
 
-// A view that is being rebuilt has stopped on purpose.
+// Views that are being rebuilt are left out, because they have stopped on purpose.
 Task<std::string> verdict_on_parked(const Parts& parts, Call& call) {
     std::vector<KeyspaceId> views;
     for (const auto& [id, keyspace] : parts.state().contents().keyspaces) {
@@ -206,7 +207,7 @@ Task<std::string> verdict_on_parked(const Parts& parts, Call& call) {
         }
     }
     std::string text;
-    const auto budget = time::Budget::starting(parts.world.mono_now(), kParkedViewsAnswerWithin);
+    const auto budget = parts.world.budget(kParkedViewsAnswerWithin);
     for (const KeyspaceId id : views) {
         text += co_await verdict_on_view(parts, id, budget);
     }

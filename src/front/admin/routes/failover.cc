@@ -80,18 +80,20 @@ Task<Result<FailoverPlan>> show_failover_plan(const Parts& parts, const RegionSc
     co_return info;
 }
 
-// A region that is cut off, or has just returned, does not know of its own failover.
+// The answer says whether it is current, because a region that is cut off, or has just returned,
+// does not know of its own failover.
 Task<Result<FailoverList>> list_failovers(const Parts& parts, NoFields /*request*/,
                                           Call& /*call*/) {
     constexpr Duration kCurrentWithin = std::chrono::seconds(1);
-    const Result<void> current = co_await parts.directory.catch_up(
-        time::Budget::starting(parts.world.mono_now(), kCurrentWithin));
+    const Result<void> current =
+        co_await parts.directory.catch_up(parts.world.budget(kCurrentWithin));
     co_return FailoverList{
         failover_infos(parts.state(), std::bind_front(obstacle_in, std::cref(parts))),
         current.has_value()};
 }
 
-// Loss needs consent: the region may have died since the operator saw a plan that lost nothing.
+// A failover that loses writes needs explicit consent, because the region may have died since the
+// operator saw a plan that lost nothing.
 Result<void> check_may_fail_over(const directory::State& state, const KeyspacePlan& plan,
                                  bool forced, Call& call) {
     const std::string name = "'" + state.find(plan.keyspace)->name + "'";

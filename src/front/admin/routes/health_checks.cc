@@ -9,8 +9,9 @@ namespace distkv::admin {
 namespace {
 
 constexpr auto kReportsKeptFor = 250ms;
-// A healthy region seems to lag until it has heard from a new home, and one 503 drives its clients
-// away. node-redis waits 3 s for an answer.
+// After a failover, a healthy region seems to lag until it has heard from the new home, and a
+// single 503 would drive its clients away. So the check waits this long for the region to catch up,
+// which is less than the 3 s that node-redis waits for an answer.
 constexpr auto kCatchesUpWithin = 2s;
 constexpr std::uint64_t kToleratedMsDefault = 5000;  // As in node-redis.
 constexpr const char* kNoClusterYet = "this node does not know its cluster yet";
@@ -73,8 +74,7 @@ Task<Result<std::vector<Bdb>>> HealthChecks::list(Call& call) const {
 }
 
 Task<void> HealthChecks::ask_nodes() {
-    reports_ =
-        co_await watch_.ask_all(time::Budget::starting(world_.mono_now(), time::kDefaultTimeout));
+    reports_ = co_await watch_.ask_all(world_.budget(time::kDefaultTimeout));
     reported_ = world_.mono_now();
 }
 

@@ -33,7 +33,7 @@ private:
     const control::Probes& probes_;
     RegionWatch& watch_;
 
-    // Every client probes every region, so probes share one round of questions to the nodes.
+    // Every client checks every region, so the checks share one round of questions to the nodes.
     RegionReports reports_;
     MonoTime reported_;
     world::Scope asking_;

@@ -6,7 +6,6 @@
 #include "admin/keyspaces/less_protection.h"
 #include "admin/keyspaces/new_keyspace.h"
 #include "admin/keyspaces/plan.h"
-#include "admin/keyspaces/prefix_search.h"
 #include "admin/routes/routes.h"
 #include "admin/status/region_info.h"
 #include "control/reconcile/growth.h"
@@ -118,8 +117,8 @@ Task<Result<KeyspaceDetails>> describe_keyspace(const Parts& parts, const Keyspa
 
 // ---- Changing keyspaces
 
-// Waits some seconds until all regions serve a new active keyspace. They need each other until
-// then.
+// Waits some seconds at most until all regions serve a new active keyspace. Until then, the regions
+// depend on each other.
 Task<void> await_peers(const Parts& parts, KeyspaceId id, time::Budget budget) {
     const MonoTime now = parts.world.mono_now();
     const auto patience =
@@ -147,7 +146,8 @@ std::unexpected<Error> prefix_has_keys(const CreateKeyspace& request) {
                 request.settings.text("parent"));
 }
 
-// Keys that the parent has would be out of reach until the second search had found them.
+// Searches the parent before the child is created. The search that opens the child would find the
+// same keys, but clients could not reach them while it runs.
 Task<Result<void>> check_prefix_is_free(const Parts& parts, const CreateKeyspace& request,
                                         Call& call) {
     static_cast<void>(CO_TRY(co_await confirm_caller(parts.directory, parts.service, call)));
@@ -185,9 +185,8 @@ Task<Result<void>> await_opening(const Parts& parts, const CreateKeyspace& reque
 // Answers when the keyspace is protected, and clients of every node can select it.
 Task<Result<Changed>> create_keyspace(const Parts& parts, const CreateKeyspace& request,
                                       Call& call) {
-    const auto parent = request.settings.values.find("parent");
-    const bool is_child = parent != request.settings.values.end() && parent->second &&
-                          !request.settings.text("parent").empty();
+    const bool is_child =
+        request.settings.has("parent") && !request.settings.text("parent").empty();
     CO_TRY(co_await check_name_is_given_up(parts, request.name, call));
     if (is_child) {
         CO_TRY(co_await check_prefix_is_free(parts, request, call));
@@ -210,8 +209,9 @@ Task<Result<Changed>> create_keyspace(const Parts& parts, const CreateKeyspace& 
     co_return done;
 }
 
-// Returns what the drop of a keyspace changes in the notes of freed prefixes. Those of a parent go
-// with it. If a parent has too many, its oldest becomes the note of the empty prefix, which
+// When a child is dropped, the shared settings get a note of when its prefix was freed. This
+// returns the changes to those notes for the drop of a keyspace. The notes of a parent are removed
+// with it. If a parent has too many, the oldest is replaced by a note for the empty prefix, which
 // covers all keys.
 std::vector<model::SettingChange> notes_of_drop(const Parts& parts, KeyspaceId id,
                                                 const directory::Policy& dropped) {
@@ -237,8 +237,8 @@ std::vector<model::SettingChange> notes_of_drop(const Parts& parts, KeyspaceId i
     return changes;
 }
 
-// The drop is noted first, since this node may die. It is noted again afterwards, since the child
-// has taken writes in between.
+// The freed prefix is noted before the drop, in case this node dies right after it. It is noted
+// again afterwards, because the child may have taken writes in between.
 Task<Result<Changed>> drop_keyspace(const Parts& parts, KeyspaceRequest request, Call& call) {
     KeyspaceId id;
     directory::Policy dropped;
@@ -316,7 +316,8 @@ Result<void> check_keeps_a_copy(const State& state, const directory::SetRegions&
     return {};
 }
 
-// A saga could take no more steps, nor undo those that it has taken.
+// Refuses to make a keyspace active while it has running sagas. They could then neither take more
+// steps nor undo those that they have taken.
 Task<Result<void>> check_no_sagas(const Parts& parts, KeyspaceId id, time::Budget budget) {
     for (std::optional next = model::ScanPlace(); next;) {
         const model::Context context{.keyspace = id, .passes_closed = true, .budget = budget};
@@ -354,7 +355,8 @@ Task<Result<Changed>> change_setting(const Parts& parts, const ChangeSetting& re
         }
         if (std::string lost = protection_lost_by(parts.state(), command);
             !lost.empty() && !request.forced) {
-            // Nobody should be asked to consent to a change that the directory then refuses.
+            // The command is tried on a copy first, so that the operator is not asked to consent to
+            // a change that the directory would refuse anyway.
             static_cast<void>(TRY(State(parts.state()).apply(command)));
             return call.fail(http::Problem::kLowersProtection, lost.append(kConsentNeeded));
         }

@@ -11,7 +11,7 @@ namespace distkv::admin {
 
 namespace {
 
-// For a hidden key, the name that the client has given.
+// Returns the key, or for a hidden key the name that the client has given it.
 ByteView name_of_key(const orphans::Orphan& one) {
     return model::is_hidden(one.key) ? model::name_in(one.key) : one.key;
 }
@@ -69,7 +69,7 @@ OrphanInfo orphan_info(const directory::State& state, const orphans::Listed& one
     return info;
 }
 
-// Moves the parts of each transaction to its latest one. That is a finish or the decision, if any.
+// Sorts the parts of each transaction together, at the position of its latest part.
 void join_transactions(std::vector<orphans::Listed>& oldest_first) {
     std::map<partition::AttemptId, Hlc> latest;
     for (const orphans::Listed& one : oldest_first) {
@@ -154,7 +154,7 @@ Result<orphans::Order> order_for(const ResolveOrphans& request) {
 Task<Result<ResolvedOrphans>> resolve_orphans(const Parts& parts, const ResolveOrphans& request,
                                               Call& call) {
     constexpr Duration kResolveFor = std::chrono::seconds(4);  // Then the answer has `next`.
-    // It writes whatever keys were lost.
+    // Resolving may write any key, so the caller needs the right to write all of them.
     CO_TRY(call.authorize(ResolveOrphans(request).fields(), access::KeyUse::kReadWrite));
     orphans::Order order = CO_TRY(order_for(request));
     order.lasts = kResolveFor;

@@ -61,8 +61,8 @@ void add_steps_of_directory(const Safety& safety, KeyspaceId id, PendingList& li
     }
 }
 
-// A node that healing has taken for dead may never return, so no change waits for it. A pin still
-// does, by the directory's own count.
+// No change waits for a node that counts as dead, because it may never return. A pin is the
+// exception, and add_steps_of_directory() reports that.
 void add_silent_nodes(const directory::State& state,
                       const std::map<NodeId, std::optional<Readiness>>& answers,
                       std::vector<Pending>& pending) {

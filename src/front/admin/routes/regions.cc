@@ -40,7 +40,7 @@ Task<Result<LagList>> show_lag(const Parts& parts, NoFields /*request*/, Call& c
     co_return lag_list(parts.state(), reports);
 }
 
-// A partition counts only if it was compared as the directory has it now.
+// A verdict counts only if it is about the version of the partition that the directory has now.
 std::vector<Finding> findings_of(const directory::State& state, const AskToCompare& asked,
                                  const Comparisons& answers) {
     std::map<std::pair<GroupId, std::uint64_t>, ComparedPartition> best;

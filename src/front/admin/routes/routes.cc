@@ -36,7 +36,8 @@ Routes routes(const Parts& parts) {
 
 Task<Result<time::Budget>> confirm_caller(control::DirectoryClient& directory,
                                           service::Service& service, Call& call) {
-    // It outlasts an election between continents, and the program's verbs wait longer.
+    // This is longer than an election between continents, and shorter than the timeout of the
+    // program's verbs.
     constexpr Duration kTimeout = std::chrono::seconds(8);
     const MonoTime now = service.world().mono_now();
     const auto budget = time::Budget::starting(now, std::min(kTimeout, call.turn.budget.left(now)));
@@ -58,8 +59,9 @@ Task<Result<Changed>> submit(const Parts& parts, Call& call,
     Commands commands = CO_TRY(decide());
     for (std::size_t i = 0; i < commands.size();) {
         const auto answer = co_await parts.directory.submit(commands[i], budget);
-        // The cluster changes keyspaces too, as when one spreads. The caller has named no version,
-        // so the request is decided again, with all its checks, until the budget is spent.
+        // The cluster also changes keyspaces by itself, as when one spreads to a new region, and
+        // that makes the directory refuse a command for the older version. The caller has named no
+        // version, so the request is decided again, with all its checks, until the budget is spent.
         bool has_caught_up = false;
         if (!answer && answer.error().code == Errc::kInvalid) {
             has_caught_up = (co_await parts.directory.catch_up(budget)).has_value();

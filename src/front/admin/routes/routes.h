@@ -55,7 +55,7 @@ using Commands = std::vector<directory::Command>;
 Task<Result<Changed>> submit(const Parts& parts, Call& call,
                              std::function<Result<Commands>()> decide);
 
-// The route of an operation that does nothing else.
+// Returns the route of an operation that only submits commands.
 template <class Request>
 http::HttpRoute change_route(const Operation<Request, Changed>& operation, const Parts& parts,
                              Result<Commands> (*decide)(const Parts&, const Request&)) {
@@ -64,12 +64,12 @@ http::HttpRoute change_route(const Operation<Request, Changed>& operation, const
     });
 }
 
-// Fails until this node has a copy of the directory.
+// Fails if this node has no copy of the directory yet, or check_current() fails.
 Result<void> check_ready(const Parts& parts, Call& call);
-// The part of that check which refuses a copy of the directory that a full disk keeps out of date.
+// Fails if a full disk keeps this node's copy of the directory out of date.
 Result<void> check_current(const Parts& parts, Call& call);
 
-// Returns sentences for the verdict that name parked views, sagas and libraries; mostly none.
+// Returns sentences for the verdict that name parked views, sagas and libraries, if there are any.
 Task<std::string> verdict_on_parked(const Parts& parts, Call& call);
 
 std::optional<std::uint64_t> backup_age_s(const Parts& parts, KeyspaceId keyspace);

@@ -37,11 +37,7 @@ std::uint64_t Trust::progress() const {
 }
 
 std::string Trust::all_authorities() const {
-    std::string all;
-    for (const Authority& each : authorities) {
-        all += each.certificate;
-    }
-    return all;
+    return base::joined(authorities | std::views::transform(&Authority::certificate), "");
 }
 
 Expiring Expiring::in(std::string_view setting) {
@@ -202,7 +198,8 @@ bool is_member(const directory::State& state, NodeId node) {
     return member != nullptr && !member->is_removed();
 }
 
-// The directory forgets old tombstones, but never reuses an id.
+// The directory forgets removed nodes in time, but never reuses an id. So the count is the number
+// of ids that were given out, less the present members.
 std::uint64_t count_removals(const directory::State& state) {
     const auto members = std::ranges::count(state.contents().members | std::views::values, false,
                                             &directory::Member::is_removed);

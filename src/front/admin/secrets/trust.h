@@ -16,8 +16,8 @@ namespace distkv::admin {
 struct Authority {
     std::string key;  // A digest of its public key.
     std::string certificate;
-    // Nodes show this behind their own certificate: the same authority, as its predecessors have
-    // signed it. So a client that trusts only a predecessor can still verify them.
+    // The same authority, signed by its predecessors. Nodes present this chain after their own
+    // certificate, so that a client that trusts only a predecessor can still verify them.
     std::string chain;
     bool is_vouched_for = false;  // Every client of its predecessor accepts that chain.
 
@@ -35,12 +35,14 @@ struct Trust {
     // The first one signs. There are more only during a replacement, and none if the nodes speak no
     // TLS, or if their operator brings all certificates.
     std::vector<Authority> authorities;
-    std::vector<NodeId> signers;         // The first makes the next authority.
-    bool are_signers_inherited = false;  // No operator has named them: each node has had the key.
-    bool are_clients_ready = false;      // Said by the operator, for this replacement.
-    std::string secret;                  // Empty while the first one is in use.
+    std::vector<NodeId> signers;  // The first makes the next authority.
+    // No operator has named the signers, so every node has had the key.
+    bool are_signers_inherited = false;
+    bool are_clients_ready = false;  // Said by the operator, for this replacement.
+    std::string secret;              // Empty while the first one is in use.
     std::uint64_t secret_generation = 0;
-    // The value of count_removals() when this replacement began, and when the last whole one did.
+    // The value of count_removals() when the present replacement began, and when the last completed
+    // one began. Nodes that were removed later may know the secrets.
     std::uint64_t removals_at_begin = 0;
     std::uint64_t removals_covered = 0;
 
@@ -62,12 +64,15 @@ struct Trust {
     }
 };
 
-// What a node reports of itself. The report of a removed node stays while its disk opens something.
+// What a node reports of its own secrets. The report of a removed node is kept while its disk has a
+// key or a password that still gives access.
 struct SecretsReport {
     std::uint64_t progress = 0;  // It has done all that Trust asked for at this progress.
     std::string key;             // Of its certificate.
-    std::string next_key;       // It is about to use this one, and may be away before it says more.
-    std::uint64_t expires = 0;  // When its certificate does, as a stamp's word.
+    // The key that it is about to install. It is announced first, because the node may go down
+    // before it can report again.
+    std::string next_key;
+    std::uint64_t expires = 0;  // When its certificate expires, as an Hlc's word.
     std::string signs_for;      // The authority whose private key it holds.
     bool brings_certificate = false;
     bool admits_users = false;  // By certificates of the cluster's authority.
@@ -96,7 +101,7 @@ struct Expiring {
     static Expiring in(std::string_view setting);
     [[nodiscard]] std::string setting() const;
 };
-// Returns those of one kind, by the rest of their names.
+// Returns the expiring settings of one kind, by their ids.
 std::map<std::string, Expiring> all_expiring(const model::SharedSettings& settings,
                                              std::string_view kind);
 std::string expiring_name(std::string_view kind, std::string_view id);
@@ -125,7 +130,8 @@ struct SecretsState {
     [[nodiscard]] std::string what_clients_need() const;
     // Whether that is the id of a password that the default user still has.
     [[nodiscard]] bool is_password(const std::string& id) const { return passwords_.contains(id); }
-    // Returns a sentence for each way in that a removed node knows, and for other open tasks.
+    // Returns a sentence for each kind of access that a removed node still has, and for other tasks
+    // that wait for an operator.
     [[nodiscard]] std::vector<std::string> warnings(const directory::State& state) const;
 
 private:
@@ -133,7 +139,8 @@ private:
     std::set<std::string> passwords_;
 };
 
-// Returns those warnings, unless the cluster lets anybody in anyway, or cannot act on them yet.
+// Returns SecretsState::warnings(), or nothing if the cluster has neither TLS nor a password, or is
+// below feature level 2 and so cannot replace its secrets.
 std::vector<std::string> secrets_warnings(const directory::State& state, service::Service& service,
                                           const TlsFacts& tls);
 

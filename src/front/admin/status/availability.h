@@ -1,7 +1,7 @@
-// Whether clients should use a region for a keyspace, as a node of that region sees it. Pure.
+// Decides whether clients should use a region for a keyspace, as a node of that region sees it.
 //
-// Clients shun a region for a minute when it says no. So the death of the home must not make all
-// other regions say no: they hold requests until there is a new home.
+// Clients avoid a region for a minute after one failed check. So the death of the home must not
+// make all other regions fail their checks: those can hold requests until there is a new home.
 #pragma once
 
 #include "admin/status/region_report.h"
@@ -20,7 +20,8 @@ struct KeyspaceInRegion {
 Result<void> check_majorities(const directory::State& directory, const raft::Membership& group,
                               KeyspaceInRegion asked, const std::function<bool(NodeId)>& is_up);
 
-// Returns kRetry if its setting `access` keeps clients from writing. A view is made that way.
+// Returns kRetry if the setting `access` keeps clients from writing. Views are exempt, because they
+// are always read-only.
 Result<void> check_access(const directory::Keyspace& keyspace);
 
 // Returns kRetry if the keyspace needs another home or standby, and the directory cannot commit.
@@ -28,8 +29,8 @@ Result<void> check_access(const directory::Keyspace& keyspace);
 Result<void> check_steering(const directory::State& directory, const raft::Membership& group,
                             KeyspaceId keyspace, const std::function<bool(NodeId)>& appends);
 
-// Returns kRedirect if the region's copy is older than tolerated. If a majority has reported and
-// the home has not, the copy is measured against the freshest one that is left.
+// Returns kRedirect if the region's copy is older than tolerated. If a majority has reported but
+// the home has not, all copies age alike, so the copy is measured against the freshest one.
 Result<void> check_lag(const directory::State& directory, const raft::Membership& group,
                        KeyspaceInRegion asked, const RegionReports& reports,
                        std::chrono::milliseconds tolerated);

@@ -17,7 +17,7 @@ inline std::string backup_interval_setting(KeyspaceId keyspace) {
 // missed, since each may take up to its interval.
 inline std::optional<BackupState> backup_state(const model::SharedSettings& settings, KeyspaceId id,
                                                const directory::Keyspace& keyspace, WallTime now) {
-    constexpr std::int64_t kHourly = 3600;  // As the timer of the package.
+    constexpr std::int64_t kHourly = 3600;  // The interval of the package's systemd timer.
     if (keyspace.state != directory::KeyspaceState::kLive || orphans::listed_by(keyspace) ||
         !keyspace.view.empty()) {
         return std::nullopt;

@@ -1,7 +1,9 @@
-// Compares the regions of partitions when an operator asks, by the means that run once an hour.
+// Compares the regions of partitions when an operator asks, with the same mechanisms as the hourly
+// comparison.
 //
-// A comparison may outlast any request, so the operator's program asks again and again. Each
-// question begins a few more. So there is no queue, and the work ends soon after the questions do.
+// A comparison may outlast any request, so the operator's program repeats its question. Each
+// repetition starts a few more comparisons. So there is no queue, and the work ends soon after the
+// program stops asking.
 
 #include "admin/status/region_watch.h"
 #include "directory/pins.h"
@@ -10,12 +12,13 @@ namespace distkv::admin {
 
 namespace {
 
-// On one reactor. A comparison mostly waits, but each holds a snapshot in every region.
+// The limit for one reactor. A comparison mostly waits, but holds a snapshot in every region.
 constexpr std::size_t kComparisonsAtOnce = 4;
-constexpr std::uint64_t kQuestionsKept = 256;  // One that is forgotten only begins anew.
+constexpr std::uint64_t kQuestionsKept = 256;  // A forgotten question only begins anew.
 constexpr int kComparisonTries = 3;  // A busy region may miss an inquiry, or the timestamp.
 
-// `copies` has the region of each replica or branch that must have a sum.
+// Sets the verdict from the checksums. `missing` starts as all regions of the partition, and
+// `copies` has the region of each replica or branch that should have a checksum.
 void judge_sums(const directory::State& state, std::set<model::RegionId> missing,
                 const auto& copies, const auto& sums, ComparedPartition& partition) {
     const auto names = [&state](const std::set<model::RegionId>& some) {
@@ -98,15 +101,16 @@ Task<void> RegionWatch::compare(ComparedPartition& partition) {
     }
 }
 
-// A former leader still answers, because a damaged leader is replaced for what it has found.
+// A node reports its results even if it no longer leads the partition, because a leader that has
+// found its own replica damaged is replaced.
 std::vector<ComparedPartition> RegionWatch::own_comparisons(const AskToCompare& asked) {
     const directory::State& state = parts_.copy.state();
     std::erase_if(compared_, [&state](const auto& at) {
         return at.second.verdict != Likeness::kComparing && state.find(at.first) == nullptr;
     });
     std::vector<ComparedPartition> all;
-    // A comparison answers the questions that were heard here before it began. Their times cannot
-    // tell that, because the clock of the node that asks may be wrong.
+    // A comparison answers only the questions that arrived here before it began. The questions are
+    // numbered for that, because their times come from another node's clock, which may be wrong.
     if (!questions_.contains(asked.since_us)) {
         questions_[asked.since_us] = ++questions_heard_;
         std::erase_if(questions_, [this](const auto& at) {

@@ -17,7 +17,8 @@ constexpr const char* kCauseNames[] = {"silence", "forced", "planned", "old disk
 
 // Two commands of the directory, and about two round trips between the branches.
 constexpr std::uint64_t kFailoverRoundTrips = 4;
-// A rough estimate of how long successors list and take back the writes above their cut.
+// A rough estimate of how long the new homes need to list and undo the writes after the point to
+// which they roll back.
 constexpr std::uint64_t kCutTakesMs = 1000;
 
 std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
@@ -58,7 +59,8 @@ std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
     if (foremost != others.end() && safety.runs_ahead(*foremost)) {
         return to(FailoverWay::kForced, foremost);
     }
-    // A full standby still vouches for the writes, but the home ends up in a region with room.
+    // A standby with a full disk still proves that no write is lost, but the home must end up in a
+    // region that has room.
     const auto is_confirmed = [&](GroupId branch) {
         return std::ranges::binary_search(home_branch.standbys.confirmed, branch);
     };
@@ -99,7 +101,7 @@ KeyspaceFailover keyspace_failover(const Safety& safety, const KeyspacePlan& pla
     const directory::FailoverRule rule = keyspace.protection.failover;
     const bool is_automatic = rule == directory::FailoverRule::kAlways ||
                               (rule == directory::FailoverRule::kLossless && !is_exposed);
-    // A paused region takes no hand-over, but it can succeed a home that has died.
+    // A paused region cannot take a planned hand-over, but it can succeed a home that has died.
     const Rpo rpo = safety.rpo_of(homes, reports);
     const bool can = plan.way != FailoverWay::kImpossible || rpo.us.has_value();
     constexpr std::uint64_t kSilenceMs = control::kFailoverSilence / std::chrono::milliseconds(1);
@@ -177,9 +179,12 @@ std::vector<directory::Failover> joined_failovers(const directory::Keyspace& key
     return all;
 }
 
-// A later failover that keeps no more than an earlier one has promoted a region that never joined
-// the home in between. It may have writes that the earlier one lost, and only a cut removes them.
-// So may an old disk from before that failover. A second old disk only loses the same writes again.
+// Returns the id of a later failover that may have brought back writes which `earlier` has lost.
+//
+// If the later failover keeps no more than the earlier one, it has promoted a region that never
+// followed the home in between. That region may still have the lost writes, unless the keyspace was
+// rolled back to a single point in time (a cut). The same holds for an old disk from before the
+// earlier failover. But a second start on an old disk only loses the same writes again.
 std::optional<std::uint64_t> reviver_of(const directory::Failover& earlier,
                                         const directory::Keyspace& keyspace) {
     for (const directory::Failover& later : joined_failovers(keyspace)) {
@@ -193,7 +198,7 @@ std::optional<std::uint64_t> reviver_of(const directory::Failover& earlier,
 }
 
 FailoverInfo failover_info(const State& state, KeyspaceId id, const directory::Failover& one) {
-    // A planned failover gives up the homes that are deposed meanwhile, perhaps all of them.
+    // A planned failover skips homes that are deposed meanwhile, and so may finish with none moved.
     const bool is_finished = one.is_finished() && one.settled > 0;
     const std::uint64_t took_us =
         std::max(one.finished, one.decided).micros() - one.decided.micros();
@@ -203,7 +208,8 @@ FailoverInfo failover_info(const State& state, KeyspaceId id, const directory::F
         [&](Hlc kept) { return std::max(kept, state.find(id)->created); });
     const auto text_of = [](Hlc stamp) { return time::to_string(stamp.physical()); };
     const bool is_open = is_under_way(state, id, one);
-    // The partitions that an overtaken failover has left are not cut with the others.
+    // If a failover was overtaken, the partitions that it did not reach were not rolled back to the
+    // same time as the others.
     const bool is_one_cut = one.is_cut && (is_finished || is_open);
     const auto revived_by = reviver_of(one, *state.find(id));
     return {.id = one.id,

@@ -1,4 +1,5 @@
-// What `distkv failover run` would do to the homes in a region. Pure.
+// Works out what `distkv failover run` would do to the homes in a region, without changing
+// anything.
 #pragma once
 
 #include "admin/status/safety.h"
@@ -10,7 +11,8 @@ struct KeyspacePlan {
     KeyspaceId keyspace;
     std::map<GroupId, FailoverWay> homes;
     FailoverWay way = FailoverWay::kPlanned;
-    directory::RegionId to;     // After a silence another region may turn out to be further ahead.
+    // An estimate if the home is silent: another region may turn out to be further ahead.
+    directory::RegionId to;
     std::string obstacle = {};  // If it is impossible: what is wrong with the other regions.
 };
 

@@ -48,7 +48,8 @@ std::map<AttemptId, Holding> holdings_in(const partition::Locks& locks,
     return all;
 }
 
-// A waiter is known only by its age. An attempt that waits is a holder of that age.
+// The table of waits identifies a waiter only by its age. A waiting attempt is found by looking for
+// a holder of locks that has the same age.
 void count_waiters(const partition::KeyWaits& waits, GroupId group, const partition::Locks& locks,
                    std::map<AttemptId, Holding>& all) {
     std::map<ByteView, AttemptId> by_key;
@@ -141,7 +142,7 @@ TransactionList transactions_at(partition::LocalReplicas& replicas, const direct
             }
         }
     }
-    // A busy primary has thousands of decisions that only wait to be forgotten.
+    // Decisions come last, because a busy partition has thousands that only wait to be removed.
     std::ranges::sort(all, {}, [](const Holding& one) {
         return std::tuple(UINT64_MAX - one.waiters, one.state == TransactionState::kDecided,
                           one.attempt.sequence, one.attempt, one.group);

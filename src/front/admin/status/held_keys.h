@@ -17,11 +17,13 @@ void show_bytes(ByteView bytes, std::optional<std::string>& text,
 // Returns null unless the group is a home that is led here. Valid until the caller waits.
 const partition::Locks* locks_of_home(partition::LocalReplicas& replicas, GroupId group);
 
-// The size of the list is bounded, whatever is asked.
+// Returns the transactions at the homes that this reactor leads. The size of the list is bounded,
+// whatever limit is asked for.
 TransactionList transactions_at(partition::LocalReplicas& replicas, const directory::State& state,
                                 const ListTransactions& asked);
 
-// Attempts with most waiters come first, then the oldest. Those with only a decision come last.
+// Merges the lists. Attempts with the most waiters come first, then the oldest. Those of which only
+// a decision is left come last.
 TransactionList joined(std::vector<TransactionList> lists, std::uint64_t limit);
 
 }  // namespace distkv::admin

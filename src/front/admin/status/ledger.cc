@@ -1,5 +1,6 @@
-// The ledger of a node (decision 51): what its file had at the start, and what the borders of its
-// reactors have counted since. The borders begin at zero, as the counters of Prometheus must.
+// The ledger of a node counts the traffic of pinned keyspaces, by region (decision 51). It is the
+// sum of what its file had at the start, and what each reactor's coordinator::Border has counted
+// since. The borders themselves begin at zero, as the counters of Prometheus must.
 #include <numeric>
 #include <ranges>
 #include <tuple>

@@ -22,7 +22,7 @@ bool RegionWatch::leads_ready(GroupId group, const AskReadiness& asked) const {
     const directory::Keyspace& keyspace = *directory.find(branch.keyspace);
     const partition::Record& record = parts_.store.find(group)->now();
     if (directory.is_paused(branch)) {
-        return true;  // It is meant to go stale, or to serve nobody.
+        return true;  // A paused region is meant to go stale, or to serve no clients.
     }
     if (branch.is_sole_home()) {
         const directory::Member* const here = directory.find(parts_.world.node());
@@ -70,8 +70,8 @@ Task<Readiness> RegionWatch::node_readiness(AskReadiness asked) {
     Readiness all;
     const auto each = co_await reactors_.ask_all(work);
     for (const Readiness& one : each) {
-        std::ranges::copy(one.ready, std::back_inserter(all.ready));
-        std::ranges::copy(one.outdated, std::back_inserter(all.outdated));
+        all.ready.append_range(one.ready);
+        all.outdated.append_range(one.outdated);
     }
     co_return all;
 }

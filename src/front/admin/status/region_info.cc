@@ -1,6 +1,7 @@
 #include "admin/status/region_info.h"
 
 #include <cmath>
+#include <ranges>
 
 #include "admin/status/safety.h"
 #include "directory/region_names.h"
@@ -140,7 +141,7 @@ RegionLag region_lag(const directory::State& directory, KeyspaceId keyspace, Reg
     return all;
 }
 
-// Returns 0 if the group's leader has not answered.
+// Returns the time up to which the group has the region's writes; 0 if its leader has not answered.
 Hlc has_of(GroupId group, RegionId region, const RegionReports& reports) {
     Hlc has;
     for (const auto& [node, report] : reports) {
@@ -153,7 +154,8 @@ Hlc has_of(GroupId group, RegionId region, const RegionReports& reports) {
 
 }  // namespace
 
-// The survivors may get more before they fence the region, but never have less.
+// The result is a lower bound: the remaining regions may receive more writes before they shut the
+// dropped region out.
 std::map<RegionId, Hlc> kept_by_survivors(const directory::State& directory,
                                           const directory::SetRegions& command,
                                           const RegionReports& reports) {
@@ -222,11 +224,8 @@ LagList lag_list(const directory::State& directory, const RegionReports& reports
 
 std::vector<std::string> region_names(const directory::State& directory,
                                       const std::vector<RegionId>& regions) {
-    std::vector<std::string> names;
-    for (const RegionId region : regions) {
-        names.push_back(directory.cluster().regions.at(region).name);
-    }
-    return names;
+    const auto name_of = [&](RegionId id) { return directory.cluster().regions.at(id).name; };
+    return {std::from_range, regions | std::views::transform(name_of)};
 }
 
 }  // namespace distkv::admin

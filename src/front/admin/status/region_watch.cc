@@ -164,7 +164,8 @@ Safety RegionWatch::safety() const {
     return {
         parts_.copy.state(),
         [this, is_up](GroupId group) {
-            // The watch doubts a changing group if any one of its nodes is silent.
+            // While a group changes its members, silence_of() reports it as soon as any one of its
+            // nodes is silent. So such a group counts as silent only without a live majority.
             const directory::Branch& branch = *parts_.copy.state().find(group);
             return parts_.failovers.silence_of(branch) >= control::kFailoverSilence &&
                    (!directory::is_changing(branch) ||
@@ -192,7 +193,8 @@ bool RegionWatch::are_voters_settled() const {
            std::ranges::all_of(wanted, votes);
 }
 
-// Returns the living branch that lacks least; nullopt if the home is not led here.
+// Returns the follower that lags least, among those that are up; nullopt if the home is not led
+// here.
 std::optional<GroupId> RegionWatch::foremost(GroupId home) const {
     std::optional<GroupId> best;
     Duration least = Duration::max();
@@ -207,7 +209,8 @@ std::optional<GroupId> RegionWatch::foremost(GroupId home) const {
     return best;
 }
 
-// A failover cuts a keyspace where its slowest partition stands, so this asks their leaders first.
+// A failover rolls a whole keyspace back to where its slowest partition stands. So this first asks
+// the leaders of the other partitions how far those are.
 Task<RegionReport> RegionWatch::own_for_rpo() {
     std::set<NodeId> leaders;
     const auto exposed = exposed_keyspaces(parts_.copy.state(), co_await node_report());
@@ -421,7 +424,7 @@ Task<std::map<NodeId, Bytes>> RegionWatch::answers_of(std::set<NodeId> nodes, Qu
                                                       Bytes argument, Duration timeout) {
     const Bytes question = static_cast<char>(kind) + argument;
     std::map<NodeId, Bytes> answers;
-    // A detour might lead these keys out of their pin.
+    // These answers may name pinned keys, so they must not take a detour through another region.
     const bool names_keys =
         (kind == Question::kLocks || kind == Question::kHeat || kind == Question::kParked) &&
         std::ranges::any_of(parts_.copy.state().contents().keyspaces,
@@ -446,7 +449,7 @@ Task<std::map<NodeId, Bytes>> RegionWatch::answers_of(std::set<NodeId> nodes, Qu
     co_return answers;
 }
 
-// ---- The reactors of this node
+// ---- Joining the answers of this node's reactors
 //
 // Joins what the reactors of this node know into its answers to RegionWatch.
 
@@ -510,7 +513,7 @@ Task<std::uint64_t> RegionWatch::journal_bytes(KeyspaceId id) {
     co_return std::reduce(each.begin(), each.end());
 }
 
-// The asker's timeout ends the wait.
+// The wait needs no timeout of its own, because the caller's timeout cancels it.
 Task<void> RegionWatch::await_revision(std::uint64_t revision) {
     while (parts_.copy.state().revision() < revision) {
         co_await parts_.world.sleep_for(std::chrono::milliseconds(5));
@@ -518,7 +521,8 @@ Task<void> RegionWatch::await_revision(std::uint64_t revision) {
     co_await await_reactors();
 }
 
-// The question arrives behind the changes of the directory.
+// Waits until all reactors have the first reactor's directory. Messages between reactors arrive in
+// order, so an empty question from the first reactor arrives after its changes.
 Task<void> RegionWatch::await_reactors() {
     const auto ask_all = [](RegionWatch& first) -> Task<Result<bool>> {
         co_return (co_await first.reactors_.ask_all([](RegionWatch&) { return true; })).front();

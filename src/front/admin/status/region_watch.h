@@ -1,7 +1,8 @@
-// Collects the region reports (region_report.h) of all nodes, and serves this node's own.
+// Asks all nodes the questions of operators, and answers those of other nodes. The most common
+// answer is a RegionReport (region_report.h); `Question` lists the others.
 //
-// The same service answers the operators' other questions to all nodes (Question). No answer names
-// a key that the asking node may not hold.
+// Each reactor has a RegionWatch. A node answers by joining what all its reactors know. An answer
+// never names a key whose pin excludes the asking node.
 #pragma once
 
 #include "admin/api/regions.h"
@@ -35,7 +36,8 @@ struct Readiness {
 
 struct AskToCompare {
     std::vector<KeyspaceId> keyspaces = {};
-    std::uint64_t since_us = 0;  // It names the question, and is the same when that is repeated.
+    // It identifies the question, and stays the same when the question is repeated.
+    std::uint64_t since_us = 0;
     Fields fields() { return {{"keyspaces", keyspaces}, {"since_us", since_us}}; }
 };
 
@@ -51,7 +53,8 @@ struct ComparedPartition {
 };
 using Comparisons = std::vector<std::vector<ComparedPartition>>;  // A list from each reactor.
 
-// A node's file `ledger` has this as JSON. Names change, so a line has the id of its keyspace.
+// The contents of a node's file `ledger`, as JSON. Keyspaces can be renamed, so a line holds the id
+// of its keyspace in place of the name.
 struct KeptLedger {
     std::string since;
     std::vector<LedgerLine> lines = {};
@@ -88,7 +91,7 @@ public:
     // Joins what the leaders on all nodes that answer within a second know of transactions.
     Task<TransactionList> ask_for_transactions(ListTransactions asked, time::Budget budget);
 
-    // Returns the spots of all nodes that answer within a second, side by side.
+    // Returns the hot spots of all nodes that answer within a second, without adding them up.
     Task<HotList> ask_for_heat(time::Budget budget);
 
     // Returns the parked sagas of all nodes that answer within a second.
@@ -100,7 +103,8 @@ public:
     // Writes the node's ledger if it has changed. Only one call may be under way.
     Task<Result<void>> save_ledger();
 
-    // Has the leaders of these keyspaces begin some more comparisons. Returns how far they are.
+    // Makes the leaders of these keyspaces begin some more comparisons, and returns the results so
+    // far.
     Task<Comparisons> ask_to_compare(AskToCompare asked, time::Budget budget);
 
     // Returns the percentiles from each node that answers within a second to each other node.
@@ -112,12 +116,12 @@ public:
     // Waits some seconds at most until all nodes that are up have this node's directory.
     Task<void> await_directory_everywhere(time::Budget budget);
 
-    // Returns the answers of all nodes that get this node's directory within some seconds. That of
-    // a node of 1.0 is nullopt.
+    // Returns the answers of all nodes that catch up with this node's directory within some
+    // seconds. A node of release 1.0 does not know the question, and its answer is nullopt.
     Task<std::map<NodeId, std::optional<Readiness>>> ask_for_readiness(
         std::optional<std::uint64_t> age_ms_max, time::Budget budget);
 
-    // Judges silence as this node hears it.
+    // Returns a Safety that judges silence by this node's probes.
     [[nodiscard]] Safety safety() const;
 
     // Whether the directory's voters are those that it should have, as far as this node's log says.
@@ -151,7 +155,7 @@ private:
                                                   Duration most = kReportTimeout);
     Task<RegionReports> ask_others(Question question, time::Budget budget);
     Task<RegionReports> ask(std::set<NodeId> nodes, Question question, Duration timeout);
-    // Asks neither this node nor silent ones.
+    // Returns the raw answers. It skips this node, and nodes that are down.
     Task<std::map<NodeId, Bytes>> answers_of(std::set<NodeId> nodes, Question kind, Bytes argument,
                                              Duration timeout);
     [[nodiscard]] std::vector<RoundTrip> own_links() const;
@@ -169,7 +173,8 @@ private:
     Task<Result<RegionReport>> own_exposed(RegionReports reports);
     Task<Result<std::uint64_t>> own_journal_bytes(KeyspaceId id);
 
-    // The functions named "own" above are about this reactor. These join those of all.
+    // The functions named own_* above answer for this reactor. These join the answers of all
+    // reactors.
     Task<RegionReport> node_report();
     Task<HotList> node_heat(NodeId asker);
     Task<TransactionList> node_transactions(ListTransactions asked, NodeId asker);
@@ -186,8 +191,8 @@ private:
     std::optional<KeptLedger> earlier_ledger_;  // What the file had when the node started.
     Bytes saved_ledger_;
     std::map<GroupId, ComparedPartition> compared_;  // The last one that was asked for.
-    std::map<std::uint64_t, std::uint64_t>
-        questions_;  // The last ones by name, with their numbers.
+    // The numbers of the latest questions, by their `since_us`.
+    std::map<std::uint64_t, std::uint64_t> questions_;
     std::uint64_t questions_heard_ = 0;
     world::Scope comparing_{parts_.world.scheduler()};
     world::Counterparts<RegionWatch> reactors_{parts_.world, *this};

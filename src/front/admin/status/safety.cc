@@ -29,7 +29,8 @@ SafetyState state_of_global(const Safety& safety, const directory::Branch& branc
                                   : SafetyState::kNoMajority;
 }
 
-// Whether a global group may have lost writes to an old disk. Only a voter that has them can tell.
+// Returns whether a global group may have lost writes through a start on an old disk. Only a voter
+// that still has those writes can tell, so the doubt remains while a voter is down.
 bool is_in_doubt(const Safety& safety, const directory::Branch& branch) {
     bool lacks_voter = false;
     bool is_unconfirmed = false;
@@ -79,8 +80,8 @@ SafetyState state_of_home(const Safety& safety, GroupId home) {
                                                                   : SafetyState::kDegraded;
 }
 
-// The home's own figures come first. Without them, the age of any whole branch is a bound, because
-// the foremost one takes over.
+// Prefers the home's own figures. Without them, the age of any complete copy is an upper bound,
+// because a failover promotes the copy that is furthest ahead.
 Rpo rpo_of_home(const State& state, GroupId home, const RegionReports& reports) {
     Rpo rpo{.us = std::nullopt, .writes = std::nullopt};
     std::optional<std::uint64_t> age;
@@ -176,7 +177,8 @@ Hlc Safety::cut_of(KeyspaceId id, const RegionReports& reports) const {
     Hlc cut = time::kHlcMax;
     for (const GroupId home : state.branches_in(id)) {
         if (!standbys_of(home).empty()) {
-            return time::kHlcMax;  // This partition loses nothing, so none is cut.
+            // One partition with a standby loses nothing, so none is rolled back.
+            return time::kHlcMax;
         }
         Hlc closed;
         for (const auto& [node, report] : reports) {

@@ -13,15 +13,16 @@ namespace distkv::admin {
 struct Rpo {
     std::optional<std::uint64_t> us = 0;
     std::optional<std::uint64_t> writes = 0;
-    // A home lacks a standby. If it is cut off instead of dead, it acknowledges more writes until
-    // its permission ends.
+    // True if a home lacks a standby. If that home is cut off instead of dead, it goes on
+    // acknowledging writes until its permission ends, and the loss grows.
     bool grows = false;
 
     [[nodiscard]] RpoInfo info() const;  // Rounds up to milliseconds.
     bool operator==(const Rpo&) const = default;
 };
 
-// Only a primary or global keyspace in regions has a state and an RPO, until it is dropped.
+// Returns whether the keyspace has a SafetyState and an RPO. Only a live keyspace that is primary
+// or global, and is placed in regions, has them.
 inline bool has_safety(const directory::Keyspace& keyspace) {
     return !keyspace.places().empty() && keyspace.has_primary() &&
            keyspace.state == directory::KeyspaceState::kLive;
@@ -35,6 +36,8 @@ directory::RegionId actual_home(const directory::State& state, KeyspaceId id);
 bool is_under_way(const directory::State& state, KeyspaceId id,
                   const directory::Failover& failover);
 
+// Judges the protection of keyspaces from the directory and from what is known about the nodes.
+// That knowledge comes in as functions, so that the judgement can be tested without a cluster.
 struct Safety {
     const directory::State& state;
     std::function<bool(GroupId)> is_silent;
@@ -53,7 +56,8 @@ struct Safety {
 
     [[nodiscard]] SafetyState state_of(KeyspaceId id) const;
 
-    // Returns the earliest stamp at which a failover may cut the keyspace; 0 if that is unknown.
+    // Returns the earliest time to which a failover may roll the keyspace back; 0 if that is
+    // unknown.
     [[nodiscard]] Hlc cut_of(KeyspaceId id, const RegionReports& reports) const;
 
     // Homes with a standby need no reports.

@@ -7,7 +7,8 @@ namespace distkv::admin {
 
 namespace {
 
-// The requests of a transaction count once, by their answers in the entry of its decision.
+// Returns whether the outcome is a step of a transaction, which counts for no write. The requests
+// of a transaction are counted once, by their answers in the entry with its decision.
 bool is_only_a_step(const partition::Outcome& outcome) {
     if (outcome.steps.empty()) {  // A confirmation has no request.
         return outcome.request.sequence == 0 && outcome.set.keys.empty();
