@@ -41,6 +41,11 @@ Attempt::Attempt(const Parts& parts, Counts& counts, Options options)
       fetched_(parts.partitions.replicas.store().interpreter(), base::limits::kBytesReadMax) {
     for (Member* const member : batch()) {
         CHECK(member->decider == group_);
+        CHECK(member->request.first_key() == batch().front()->request.first_key());
+        CHECK(member->request.id.sequence != 0, "wound-wait needs the age of each request");
+        CHECK(!member->result, "an answered request must not run again");
+        CHECK(!member->is_large || batch().size() == 1, "a large request runs alone");
+        CHECK(!member->shares_locks || !member->request.writes(), "a write needs locks of its own");
         if (const model::Context& context = member->request.context; member->request.writes()) {
             floor_ = std::max(floor_, context.seen);
             is_strong_ = is_strong_ || context.write_level == model::WriteLevel::kStrong;
@@ -57,6 +62,7 @@ Attempt::Attempt(const Parts& parts, Counts& counts, Options options)
 }
 
 Task<std::optional<Failure>> Attempt::decide() {
+    CHECK(owners_.empty(), "an attempt runs once");
     if (Result<void> follows = follow_true_time(); !follows) {
         fail_here(std::move(follows).error());
     } else {
@@ -84,10 +90,13 @@ Task<std::optional<Failure>> Attempt::decide() {
     if (failure_) {
         explain(began_, {.kind = model::StepKind::kAborted, .error = failure_->error});
     }
+    CHECK(!failure_ || !decision_, "the driver aborts an attempt that has failed");
+    CHECK(failure_ || has_prepared_, "no answer rests on locks that were not confirmed");
     co_return failure_;
 }
 
 Result<std::map<SlotId, Share>> Attempt::take_shares(bool with_changes) {
+    CHECK(run_ != nullptr, "only a run that has ended has shares");
     if (shares_) {
         return *std::exchange(shares_, std::nullopt);
     }
@@ -95,8 +104,10 @@ Result<std::map<SlotId, Share>> Attempt::take_shares(bool with_changes) {
     return with_changes ? run_->split(partition, decider_) : run_->reads(partition);
 }
 
-// A retry must leave its answer in the log, because an earlier call may still arrive. A strong
-// write makes the state that it has found firm, and that takes an entry too.
+// An attempt without changes usually needs no entry, but there are two exceptions. A retry must
+// leave its answer in the log: an earlier call of the same write may still arrive, find other
+// values, and take effect after the client was told that nothing had changed. And a strong write
+// promises that a second region has the state that it has found, which only an entry can prove.
 bool Attempt::needs_entry() const {
     const auto here = parts_.partitions.replicas.here(group_);
     const auto may_be_retry = [&](const Member* member) {
@@ -115,11 +126,15 @@ bool Attempt::needs_room() const {
     });
 }
 
-// Even an error is confirmed: it may come from a state that never existed.
+// Asks each owner whether the attempt still has its locks there, and releases them. Even an error
+// is confirmed in this way. If a lock was lost, the run may have seen one key before another
+// transaction and a second key after it, and the error may come from that mixture.
 Task<void> Attempt::confirm(std::map<SlotId, Share> shares) {
+    CHECK(!failure_, "an earlier failure would hide a lost lock");
     std::vector<Owner*> asked;
     for (auto& [slot, owner] : owners_) {
-        // The owner's clock is behind. Other readers must not find the key alive after this run.
+        // The run has found a key expired that still lives by its owner's clock. A reader that
+        // shares the lock could find it alive afterwards, so the next attempt locks it exclusively.
         if (shares_locks_ && shares[slot].expired_until > owner.reply.fetched.now) {
             batch().front()->shares_locks = false;
             co_return fail({Failure::Kind::kConflict, {Errc::kRetry, "a key is about to expire"}});
@@ -141,9 +156,10 @@ Task<void> Attempt::confirm(std::map<SlotId, Share> shares) {
     }
 }
 
-// A request may have passed a limit only because it ran on keys whose locks were lost. But such a
-// request may also cost its node the lead, and would then stall the next leader. So the refusal
-// stands unless an owner says that a lock was lost.
+// A refusal is confirmed too, since a request may have exceeded a limit only because it ran on keys
+// whose locks were lost. But silence does not overturn it. A request that is too large may have
+// stalled this node until it lost the lead, and a retry would stall the next leader too. So the
+// refusal stands unless an owner says that a lock was lost.
 Task<void> Attempt::confirm_refusal() {
     Failure refusal = *std::exchange(failure_, std::nullopt);
     co_await confirm({});
@@ -152,7 +168,9 @@ Task<void> Attempt::confirm_refusal() {
     }
 }
 
-// A failover lists lost changes under their request. Those of a batch go under the attempt.
+// Says in a share of the changes where they come from. A failover lists the changes that it loses
+// under the id of their request. The changes of a batch cannot be told apart by request, so they
+// carry the id of the attempt.
 void Attempt::describe(partition::Outcome& changes) const {
     changes.request = options_.id;
     changes.span = partition::span_of(start_.first.hlc, run_->last().hlc);
@@ -178,6 +196,8 @@ Result<partition::Prepare> Attempt::prepare_for(Share& share, const Owner& owner
                                .committed_until = run_->last().hlc,
                                .expired_until = share.expired_until};
     if (share.keys.all.empty()) {
+        CHECK(share.changes.encoded_set.empty(), "changes reach an owner only in an intent");
+        CHECK(share.changes.messages.empty(), "messages reach an owner only in an intent");
         return prepare;
     }
     describe(share.changes);
@@ -203,6 +223,12 @@ Result<partition::Prepare> Attempt::prepare_for(Share& share, const Owner& owner
 Task<void> Attempt::commit(std::map<SlotId, Share> shares) {
     CHECK(!failure_);
     CHECK(!shares_locks_, "other readers may hold the same locks");
+    CHECK(!has_prepared_, "an owner answers a second prepare with the intent of the first");
+    CHECK(replies_.size() == batch().size(), "the decision logs an answer for each write");
+    CHECK(owners_.contains(decider_), "only the holder of the first lock may decide");
+    for (const auto& [slot, share] : shares) {
+        CHECK(share.keys.all.empty() || owners_.contains(slot), "no owner would get these changes");
+    }
     partition::Participant& participant = parts_.partitions.participant;
     Share& own = shares[decider_];
     describe(own.changes);
@@ -227,6 +253,8 @@ Task<void> Attempt::commit(std::map<SlotId, Share> shares) {
         owner.call.step = *std::move(prepare);
         others.push_back(&owner);
     }
+    // Once an owner has an intent, no older attempt may take the decider's locks: an inquiry would
+    // find neither locks nor a decision, and the work of all owners would be lost.
     const Owner& decider = owner_at(decider_);
     if (!participant.hold_firm(group_, options_.id, decider.hold)) {
         co_return fail({Failure::Kind::kConflict, {Errc::kRetry, "it has lost its first lock"}});
@@ -283,6 +311,7 @@ Task<Result<void>> Attempt::await_decision() {
 }
 
 Task<Result<void>> Attempt::await_true_time() {
+    CHECK(!failure_);
     const MonoTime began = parts_.world.mono_now();
     const Hlc at = decision_ ? decision_->at : shown_;
     if (const auto passed = co_await parts_.partitions.replicas.commit_wait().await(at); !passed) {
@@ -294,6 +323,7 @@ Task<Result<void>> Attempt::await_true_time() {
 
 std::vector<partition::TxnCall> Attempt::abort() {
     CHECK(!decision_, "an appended decision may commit");
+    CHECK(failure_.has_value(), "an attempt that has succeeded is answered, not aborted");
     parts_.partitions.participant.release(group_, options_.id);
     std::vector<partition::TxnCall> calls;
     for (auto& [slot, owner] : owners_) {
@@ -325,6 +355,7 @@ Attempt::Owner& Attempt::owner_at(SlotId partition) {
 
 // The first failure ends all calls, so that the locks are freed at once.
 Task<void> Attempt::ask_all(std::vector<Owner*> owners, model::StepKind kind) {
+    CHECK(!decision_, "after the decision only the finisher calls the owners");
     const MonoTime began = parts_.world.mono_now();
     has_prepared_ = has_prepared_ || kind == model::StepKind::kPrepared;
     if (owners.size() == 1) {
@@ -488,6 +519,8 @@ Result<model::Reply> Attempt::run_member(Member& member) {
 
 // Returns false if the attempt has failed, or members have left and the others must run again.
 bool Attempt::run_batch() {
+    CHECK(!is_large_);
+    CHECK(fetched_.missing().empty(), "a run must not inherit what the one before has missed");
     prepare_start();
     run_ = std::make_unique<Run>(fetched_, start_);
     replies_.clear();
@@ -538,8 +571,10 @@ void Attempt::cut_batch(std::size_t size) {
     }
 }
 
-// The decider's keys are locked first. So an attempt that waits for its first key holds no others.
+// The first round asks only the decider. An attempt that waits for its first key, which is often a
+// hot one, therefore holds no locks in other partitions.
 Task<void> Attempt::fetch(WantedKeys wanted) {
+    CHECK(!has_prepared_, "two-phase locking takes no lock after it has released one");
     const bool is_first = !owners_.contains(decider_);
     std::vector<Owner*> asked;
     for (auto& [slot, keys] : by_partition(options_.partitions, std::move(wanted))) {
@@ -562,18 +597,20 @@ Task<void> Attempt::fetch(WantedKeys wanted) {
     }
 }
 
-// If this node's own stamps are ahead of its wall, so is everything that it writes anyway.
+// Returns the time against which the floors of other partitions are judged. This node's own stamps
+// may be ahead of its wall clock. A floor up to them does no harm, as it writes that late anyway.
 Hlc Attempt::latest_here() const {
     return std::max(Hlc::at(parts_.clock.stamping_wall()), parts_.clock.last());
 }
 
-// Stamps stay ahead for longer than a client would wait, so the refusals here and in take() are
-// final for the coordinator. The client may still try again later.
+// A transaction is stamped above the floors of all its owners, so it would spread the stamps of a
+// clock that is far ahead to every partition that it touches. It is refused instead. Such stamps
+// stay ahead for longer than a client would wait, so the refusals here and in take() are final for
+// the coordinator. The client may still try again later.
 Result<void> Attempt::raise_floor(Hlc floor, Hlc now, std::optional<SlotId> partition) {
     if (floor > now.ahead_by(time::SkewLimits{}.refusal)) {
         return base::fail(
             Errc::kInvalid,
-
             "TRYAGAIN {} has timestamps up to {}, but the clock of node {} shows {}; "
             "wait until then",
             partition ? fmt::format("the partition of slot {}", *partition) : "a partition",
@@ -598,8 +635,10 @@ Result<void> Attempt::take(Owner& owner) {
     if (fetched.floor >= fetched.seen.newest()) {  // Else it has locked nothing new.
         start_.seen.join(fetched.seen);
     }
-    // The clocks of the owners differ. A key that has expired at its owner must not come back.
-    // And its last change may have reaped it, or a field: the run must not see that too early.
+    // One time decides for the whole run which keys have expired, but the owners' clocks differ. It
+    // must be late enough for two things. A key that its owner already treats as expired must not
+    // come back. And the last change of a key may have removed it, or a field, because it had
+    // expired; the run must not see that removal at a time before the deadline.
     start_.now = std::max(start_.now, std::min(owner.reply.at, fetched.now));
     for (const auto& [name, key] : fetched.keys) {
         if (key.core) {
@@ -607,6 +646,9 @@ Result<void> Attempt::take(Owner& owner) {
                                   partition::gone_since(crdt::header_of(*key.core), fetched.now));
         }
     }
+    // Only the keys that were asked for are known to be locked, whatever else a reply contains.
+    const WantedKeys& asked = std::get<partition::Fetch>(owner.call.step).keys;
+    std::erase_if(fetched.keys, [&asked](const auto& key) { return !asked.contains(key.first); });
     return fetched_.add(std::move(fetched.keys));
 }
 

@@ -42,8 +42,8 @@ struct Member {
     MonoTime queued_at{};
     bool runs_alone = false;       // A batch with it has failed, and it may be the reason.
     bool is_large = false;         // It runs alone, and in steps (large.cc).
-    bool may_return = false;       // See partition::LocalReplicas::Drive.
-    bool lists_keys = false;       // And so it is returned.
+    bool may_return = false;       // Its partition can take it back (LocalReplicas::Drive).
+    bool lists_keys = false;       // It goes back, since only its partition can list the keys.
     std::optional<Error> refusal;  // If set, its next attempt only logs this as its answer.
     bool shares_locks = !request.writes();
     WantedKeys known;  // What its last attempt had fetched.
@@ -54,7 +54,8 @@ struct Member {
     bool is_taken = false;  // A caller has the result.
     bool is_kept = false;   // The result waits for a retry, which takes it without waiting.
 
-    // A coordinator that still wants the answer is back within its longest pause.
+    // Whether its client has gone. A coordinator that still wants the answer calls again within
+    // its longest pause, which is half a second.
     [[nodiscard]] bool is_given_up(MonoTime now) const {
         return callers == 0 && now - left_at > std::chrono::seconds(1);
     }

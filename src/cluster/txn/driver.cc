@@ -35,10 +35,14 @@ bool names_many_keys(const Request& request) {
     return keys >= kLargeFromKeys;
 }
 
-// A transaction may run twice, and must do the same each time. So the request of a pipeline does
-// not end early by its work here, but is cut in advance. A large operation then has the limits of a
-// request to itself. A write stays a write, and counts as repeated so that it is always logged:
-// another attempt must not run the rest.
+// Returns the request as the driver runs it. A partition ends the request of a pipeline when it has
+// done enough work. A transaction cannot do that, because it runs several times and must cover the
+// same operations each time. So the pipeline is cut in advance, and its client sends the rest
+// again. If it is large, it is cut after one operation, which then has the limits to itself.
+//
+// The cut keeps the first write, so that a request that writes still does. Such a request counts as
+// repeated, which logs its answer even if nothing changes. Otherwise a late copy of it could run
+// the operations that were cut off, in addition to the client's next request.
 Request to_drive(Request request, bool is_large) {
     constexpr std::ptrdiff_t kPipelinedMax = 16;
     if (std::exchange(request.is_pipeline, false)) {
@@ -58,8 +62,9 @@ bool is_alone(const Member& member) {
     return member.runs_alone || member.is_large;
 }
 
-// A large write outlasts the first call of its coordinator, which then takes any error for an
-// unknown outcome. An error in a reply that the log has is certain.
+// Whether a refusal must be logged as the request's answer. A large write often outlasts the first
+// call of its coordinator, which from then on reports any error as an unknown outcome. An error
+// within a logged reply is certain, so the client learns why its command was refused.
 bool must_log(const Member& member, const Error& error) {
     const Request& request = member.request;
     return member.is_large && !member.lists_keys && error.code == Errc::kInvalid &&
@@ -68,7 +73,8 @@ bool must_log(const Member& member, const Error& error) {
            !commands::is_failed_step(error);
 }
 
-// Whether a retry may take the result. One of a write that has succeeded must find it in the log.
+// Whether the result is kept for a retry. That of a successful write is not: its retry finds the
+// answer in the partition's log.
 bool serves_retries(const Member& member) {
     const Result<Reply>& result = *member.result;
     return result ? !member.request.writes() : result.error().code == Errc::kInvalid;
@@ -82,6 +88,7 @@ public:
     Caller(Driver& driver, Member& member) : driver_(driver), member_(member) { ++member.callers; }
     ~Caller() {
         member_.left_at = driver_.parts_.world.mono_now();
+        CHECK(member_.callers > 0);
         if (--member_.callers == 0 && member_.result) {
             driver_.retire(member_);
         }
@@ -177,6 +184,7 @@ Result<Member*> Driver::join(GroupId decider, const Request& request, bool is_la
 void Driver::enqueue(Member& member) {
     CHECK(!member.result, "an answered request must not run again");
     const model::ProposalId& id = member.request.id;
+    CHECK(members_.contains(id), "a line points only to members that the driver owns");
     const auto [line, is_new] =
         lines_.try_emplace({member.decider, Bytes(member.request.first_key())});
     const bool is_added = line->second.emplace(std::pair(id.sequence, id), &member).second;
@@ -202,7 +210,8 @@ void Driver::settle(Member& member, Result<Reply> result) {
     }
 }
 
-// A long run ends when its call has timed out. Without the result, each retry would run it again.
+// Drops a member that has its result. A long run may end after its call has timed out. Its result
+// is then kept for a while, or each retry would run the request again, and time out too.
 void Driver::retire(Member& member) {
     CHECK(member.result.has_value(), "a line or an attempt still points to it");
     CHECK(member.callers == 0);
@@ -218,13 +227,15 @@ Task<void> Driver::drop_later(model::ProposalId id) {
     co_await parts_.world.sleep_for(kResultKeptFor);
     if (const auto found = members_.find(id); found != members_.end() && found->second->is_kept) {
         CHECK(found->second->callers == 0, "a retry takes a kept result without waiting");
+        CHECK(found->second->result.has_value(), "a line or an attempt still points to it");
         members_.erase(found);
     }
 }
 
 // ---- Lines
 
-// The next batch begins while the last one still waits for its standbys.
+// Runs the batches of one line in turn. It waits only until a batch has appended its decision, so
+// the next one begins while the last one still waits for its standbys.
 Task<void> Driver::serve(LineName name) {
     for (Line& line = lines_.at(name); !line.empty();) {
         const bool takes_turn = line.begin()->second->is_large;
@@ -294,6 +305,7 @@ std::vector<Member*> Driver::take_batch(Line& line) {
 }
 
 Result<std::unique_ptr<Attempt>> Driver::begin_attempt(const std::vector<Member*>& batch) {
+    CHECK(!batch.empty());
     const KeyspaceId keyspace = batch.front()->request.context.keyspace;
     const auto id = TRY(new_id());
     auto partitions = TRY(parts_.coordinator.partitions_of(keyspace));
@@ -339,6 +351,7 @@ Task<void> Driver::answer(std::unique_ptr<Attempt> attempt) {
     if (decided && attempt->has_commit_wait()) {
         decided = co_await attempt->await_true_time();
     }
+    CHECK(decided || decided.error().code == Errc::kUnknown, "the transaction may have committed");
     for (std::size_t i = 0; i < batch.size(); ++i) {
         Member& member = *batch[i];
         Result<Reply>& reply = attempt->replies()[i];
@@ -356,6 +369,8 @@ void Driver::after_failure(Attempt& attempt, const Failure& failure) {
     using enum Failure::Kind;
     finisher_.abort(attempt.abort());
     const std::vector<Member*>& batch = attempt.batch();
+    CHECK(!batch.empty() || failure.kind == kLocal, "an attempt without requests calls no owner");
+    CHECK(failure.kind != kLocal || failure.error.code != Errc::kUnknown, "nothing has happened");
     if (failure.kind == kConflict) {
         ++counts_.conflicts;
         batch.front()->known = batch.front()->is_large ? WantedKeys() : attempt.known();

@@ -35,6 +35,7 @@ std::unexpected<Error> not_fetched() {
 }  // namespace
 
 SlotId first_slot_of(std::span<const model::SlotRange> partitions, SlotId slot) {
+    CHECK(!partitions.empty());
     return std::prev(std::ranges::upper_bound(partitions, slot, {}, &model::SlotRange::from))->from;
 }
 
@@ -60,6 +61,7 @@ bool FetchedKeys::has_room(std::size_t bytes) {
 
 const FetchedKey* FetchedKeys::want(ByteView key) {
     if (const auto found = keys_.find(key); found != keys_.end()) {
+        CHECK(found->second.cells.core.has_value(), "a key counts as fetched only with its core");
         return &found->second.cells;
     }
     if (Bytes name(key); !missing_.contains(name) && has_room(name.size())) {
@@ -211,6 +213,7 @@ WantedKeys FetchedKeys::known() const {
     for (auto key = keys_.begin(); key != keys_.end() && fits(key->first); ++key) {
         const FetchedKey& cells = key->second.cells;
         partition::Wanted& wanted = all[key->first];
+        CHECK(key->second.rounds > 0);
         wanted.whole_up_to = whole_up_to(key->second.rounds - 1);
         for (auto each = cells.elements.begin();
              !cells.is_whole && each != cells.elements.end() && fits(each->first.second); ++each) {

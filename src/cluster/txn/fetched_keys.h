@@ -38,8 +38,9 @@ public:
     protected:
         ~Waits() = default;
     };
-    // With `lists`, they may list and count keys.
+    // Null ends the waiting. If `lists` is set, runs may also list and count keys.
     void set_waits(Waits* waits, bool lists = false) {
+        CHECK(waits == nullptr || waits_ == nullptr, "one fiber runs on these keys");
         waits_ = waits;
         lists_ = lists;
     }
@@ -53,7 +54,8 @@ public:
     // The key must be fetched.
     [[nodiscard]] const partition::FetchedKey& at(ByteView key) const;
 
-    // If elements were missed since the last call, their owners get this operation as a trial.
+    // If elements were missed since the last call, their owners get this operation as a *trial*:
+    // they run it on their own keys, and send all elements that it reads. That saves round trips.
     void note_trial(const model::Op& op) override;
 
     [[nodiscard]] const WantedKeys& missing() const { return missing_; }
@@ -79,7 +81,8 @@ public:
     Result<commands::CountedKeys> count_keys() override {
         return lists_ ? waits_->count_keys() : refuse_listing();
     }
-    // Whether a run has been refused that since the last call. A script may have caught the error.
+    // Whether a run has tried in vain to list or count keys since the last call. Its reply does not
+    // tell, because a script may have caught the error.
     bool take_refused_listing() { return std::exchange(has_refused_listing_, false); }
     void note_spoiled(wire::RespArguments words) override;
     std::optional<Bytes> lone_value(const model::KeyName& name, crdt::Tag tag,

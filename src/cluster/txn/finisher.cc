@@ -79,6 +79,7 @@ Task<Result<TxnReply>> Finisher::ask(TxnCall call) {
 // ---- As a decider
 
 void Finisher::finish(GroupId decider, KeyspaceId keyspace, Decision decision) {
+    CHECK(decision.at != Hlc{}, "only a logged decision lets owners apply their intents");
     if (decision.owners.empty()) {
         return;
     }
@@ -88,7 +89,9 @@ void Finisher::finish(GroupId decider, KeyspaceId keyspace, Decision decision) {
     }
 }
 
-// The answer to an inquiry waits until the standbys have the decision.
+// Finishes a decision that a round has found. The standbys may still lack it, and a failover would
+// then lose the decision but keep what the owners have applied. So this first inquires at its own
+// partition, which answers only when the standbys have all that it has logged.
 Task<void> Finisher::resume(GroupId decider, TxnCall call, Decision decision) {
     call.is_strong = decision.is_strong;
     call.step = partition::Inquire();
@@ -96,6 +99,7 @@ Task<void> Finisher::resume(GroupId decider, TxnCall call, Decision decision) {
         parts_.world.scheduler(), parts_.world.mono_now() + kFinishTimeout,
         parts_.partitions.participant.serve(decider, call));
     if (!reply || reply->status != TxnReply::Status::kDone) {
+        CHECK(known_.at({decider, call.attempt}).is_busy, "one task at a time works on a decision");
         known_.at({decider, call.attempt}).is_busy = false;
         co_return;
     }
@@ -139,11 +143,13 @@ void Finisher::abort(std::vector<TxnCall> calls) {
         static_cast<void>(co_await finisher.ask(std::move(call)));
     };
     for (TxnCall& call : calls) {
+        CHECK(std::holds_alternative<partition::Abort>(call.step));
         tasks_.spawn("abort", kTell(*this, std::move(call)));
     }
 }
 
-// If the attempt has committed, its decider sends the finish.
+// Asks the decider about an intent, and aborts the intent if the attempt can no longer commit.
+// Otherwise there is nothing to do here: if the attempt commits, its decider sends the finish.
 Task<void> Finisher::inquire(GroupId owner, TxnCall here, SlotId decider) {
     const Result<TxnReply> reply = co_await ask({.keyspace = here.keyspace,
                                                  .slot = decider,
@@ -159,6 +165,7 @@ Task<void> Finisher::inquire(GroupId owner, TxnCall here, SlotId decider) {
             parts_.world.scheduler(), parts_.world.mono_now() + kFinishTimeout,
             parts_.partitions.participant.serve(owner, here)));
     }
+    CHECK(known_.at({owner, here.attempt}).is_busy, "one task at a time works on an intent");
     known_.at({owner, here.attempt}).is_busy = false;
 }
 

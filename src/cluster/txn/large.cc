@@ -58,6 +58,7 @@ WantedKeys take_page(WantedKeys& all) {
     return page;
 }
 
+// Frees the keys of a large request with pauses, since freeing them at once would hold the reactor.
 // Another thread would not help: the allocator hands each block back to the reactor, which then
 // takes in all of them at once.
 template <class Keys, class ElementsOf>
@@ -91,6 +92,7 @@ public:
         while (!TRY(run())) {
             TRY(fetch_missing());
         }
+        CHECK(!is_locking_run_ || !request_.writes(), "a locking run has stamps hours ahead");
         TRY(await(free_in_steps(world_, pages_.release(), std::identity())));
         Result<model::Reply>& reply = attempt_.replies_.front();
         work_ = 0;
@@ -103,8 +105,10 @@ public:
     }
 
 private:
-    // Returns whether the run counts.
+    // Runs the request once. Returns whether its result can be used: it has missed nothing, and if
+    // it writes, its stamps are real ones and above all that it has read.
     Result<bool> run() {
+        CHECK(!attempt_.has_prepared_, "the owners have the changes of an earlier run");
         if (attempt_.run_) {
             TRY(await(free_in_steps(world_, attempt_.run_->release(), &commands::OpenKey::parts)));
         }
@@ -235,7 +239,8 @@ private:
         return check_unfailed();
     }
 
-    // Commands would go on after a kRetry. No client sees this error: the first failure counts.
+    // Ends the run of an attempt that has failed. The code is kInvalid, because commands take
+    // kRetry for a missing cell and go on. No client sees this error: the first failure counts.
     [[nodiscard]] Result<void> check_unfailed() const {
         return attempt_.failure_ ? base::fail(Errc::kInvalid, "it has failed") : Result<void>();
     }

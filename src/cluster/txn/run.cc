@@ -7,7 +7,7 @@
 
 namespace distkv::txn {
 
-// The versions differ from run to run, and are left out.
+// The digest leaves out the versions of keys, because they differ from run to run.
 std::uint64_t digest_of(std::span<const model::OpReply> answers, std::uint64_t before) {
     for (const model::OpReply& each : answers) {
         const model::Reply alone{
@@ -100,6 +100,7 @@ Result<std::map<SlotId, Share>> Run::split(const PartitionOf& partition_of, Slot
         partition::Outcome& changes = shares[partition_of(change.slot)].changes;
         auto& [count, out] = encoded[partition_of(change.slot)];
         if (change.summary) {
+            CHECK(summary != written.summaries.end());
             changes.hints.summaries.push_back(std::move(*summary++));
         }
         if (increment != written.increments.end() && increment->place == place) {
@@ -110,7 +111,10 @@ Result<std::map<SlotId, Share>> Run::split(const PartitionOf& partition_of, Slot
         out.raw(count++ == 0 ? storage::kChangeSetHead : "");
         storage::encode_change(change, out);
     }
+    CHECK(summary == written.summaries.end(), "each hint goes with its change");
+    CHECK(increment == written.increments.end(), "each hint goes with its change");
     for (auto& [slot, set] : encoded) {
+        CHECK(!shares[slot].keys.all.empty(), "an intent locks the keys of its changes");
         shares[slot].changes.encoded_set = std::move(set.second).take();
     }
     for (commands::Label& label :

@@ -12,7 +12,8 @@ namespace {
 // It stays in memory for as long as a client likes, so it may hold less than a request reads.
 constexpr std::size_t kSnapshotBytesMax = std::size_t{64} << 20;
 
-// Only a request that writes waits for a second region.
+// Returns an operation that counts as a write but changes nothing. A strong commit needs one,
+// because only a request that writes waits for a second region.
 model::Op write_of_nothing(ByteView key) {
     return {Bytes(model::is_hidden(key) ? model::name_in(key) : key),
             model::Expire{.lifetime = {.kind = model::Lifetime::Kind::kKeeps}}};
@@ -167,6 +168,7 @@ Task<Result<Hlc>> Snapshot::commit(model::Context context, bool checks_reads) {
     }
     writes_.context = std::move(context);
     writes_.context.keyspace = keyspace_;
+    CHECK(writes_.first_key() == first, "the decider's origin is the one that the runs have used");
     const model::Reply reply = CO_TRY(co_await parts_.coordinator.execute(std::move(writes_)));
     if (reply.watched_changed) {
         co_return model::conflict("a key that it has used has changed since it began");
