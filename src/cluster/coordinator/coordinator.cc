@@ -50,7 +50,6 @@ Result<void> check_past_of_prefixes(const directory::State& directory, const Req
     const Hlc as_of = request.context.as_of.value();
     const auto refuse = [as_of](Hlc since, std::string_view what) {
         return fail(Errc::kInvalid,
-
                     "the history of this prefix begins at {}, when a child was {}; {} is too old",
                     since.physical(), what, as_of.physical());
     };
@@ -122,9 +121,7 @@ model::RegionId Coordinator::active_region(KeyspaceId keyspace) const {
     return first ? first->region : model::RegionId{};
 }
 
-// ---- Single questions
-//
-// Single questions, and the checks that each request passes before its first attempt.
+// ---- Single questions, and the checks before a first attempt
 
 // Scripts are strictly serializable, and that must not depend on whether their keys share a
 // partition. So the default level, `session`, does not weaken one that only reads. The other levels
@@ -246,7 +243,7 @@ model::ProposalId Coordinator::id_of(Hlc stamp) const {
             .sequence = stamp.word};
 }
 
-// The first node of a branch may answer only that another one leads it.
+// The nearby branch is asked twice, because its first node may answer only that another one leads.
 Task<Result<model::EventPage>> Coordinator::listen(model::EventQuery query) {
     const model::Context context{.keyspace = query.keyspace};
     Result<Answered> answer;

@@ -58,6 +58,8 @@ bool may_leave(const Op& op) {
 // Returns the index after the stage that begins at `from`. Each operation has its target, in order.
 std::size_t end_of_stage(std::span<const Op> ops, std::span<const OpTarget> places,
                          std::size_t from) {
+    CHECK(places.size() == ops.size());
+    CHECK(from <= ops.size());
     const OpTarget* first = nullptr;  // These two are writes.
     const OpTarget* last = nullptr;
     bool is_run = true;
@@ -126,6 +128,7 @@ struct Coordinator::Split {
         // not asked for transactions is spared them for the short pipelines of many clients.
         const int stages_max = keyspace.is_atomic ? 3 : 8;
         const std::size_t first = end_of_stage(ops, places, 0);
+        CHECK(first > 0 || ops.empty(), "each round of a pipeline makes progress");
         if (first == ops.size() || keyspace.partitions == 1 ||
             !keyspace.strictest_rules().has_transactions ||
             MUTANT(coordinator_sends_stages_at_once)) {
@@ -270,6 +273,7 @@ struct Coordinator::Split {
         std::ranges::sort(places, {},
                           [](const OpTarget& one) { return std::pair(one.home, one.op); });
         make_parts();
+        CHECK(!stays_together || parts.size() <= 1, "only one request is atomic");
     }
 
     void make_parts() {
@@ -278,6 +282,7 @@ struct Coordinator::Split {
         for (auto from = places.begin(); from != places.end();) {
             const auto until = std::find_if(
                 from, places.end(), [&](const OpTarget& one) { return one.home != from->home; });
+            CHECK(std::ranges::is_sorted(from, until, {}, &OpTarget::op), "they keep their order");
             parts.push_back({{from, until}, std::ranges::any_of(from, until, &OpTarget::writes)});
             from = until;
         }
@@ -338,9 +343,12 @@ struct Coordinator::Split {
         return fail(Errc::kInvalid, model::reply_too_large(context.reply_bytes_max));
     }
 
-    // Each partition answers at its own safe time, and says since when that answer holds. The
-    // moment is the least of those times. Only a partition whose answer is later is read again.
+    // Reads all parts as of one moment. Each partition answers at its own safe time, and says since
+    // when that answer holds. The moment is the least of the safe times. An answer that already
+    // held then is kept, and the other partitions are read again as of the moment.
     Task<void> read_at_one_moment() {
+        CHECK(only_reads(), "a part may be sent twice");
+        CHECK(!parts.empty());
         co_await run([](const Part&) { return true; });
         const Hlc moment = std::ranges::min_element(parts, {}, &Part::holds_until)->holds_until;
         if (moment == Hlc{}) {  // A part has failed, or was downgraded.
@@ -456,6 +464,7 @@ struct Coordinator::Split {
         if (!reply && is_transaction &&
             (reply.error().code == Errc::kInvalid || reply.error().code == Errc::kFull)) {
             // It may be too large, or one partition may be full. The others can still go on.
+            CHECK(parts.size() == 1, "the operations of another part would run twice");
             std::ranges::fill(done, Done{.is_left = true, .needs_stages = true});
             return;
         }

@@ -25,6 +25,7 @@ constexpr std::uint64_t kKeysBeyondShare = 16;
 constexpr std::uint64_t kKeysBeyondGuess = 2;
 
 std::uint64_t bytes_for_each(std::size_t partitions) {
+    CHECK(partitions > 0);
     return std::min<std::uint64_t>(kSharedPagesBytes / partitions, model::kScanBytesMax);
 }
 
@@ -279,8 +280,9 @@ Task<Result<void>> Coordinator::remove_all(model::Context context, model::SlotRa
     co_return Result<void>();
 }
 
-// If the partition splits meanwhile, the same request goes on to its upper half. Both halves know
-// it if it has run before the split, so it does not remove later writes. `left` shrinks as it goes.
+// Clears the slots in `left`, which shrinks as it goes. If the partition splits meanwhile, the
+// request is also sent to the upper half, under the same id. If it had run before the split, both
+// halves remember that id, so it does not run again and remove later writes.
 Task<Result<void>> Coordinator::clear_partition(model::Context context, model::SlotRange& left,
                                                 Hlc& last) {
     const Result<Hlc> stamp = co_await world::with_deadline(
@@ -302,8 +304,9 @@ Task<Result<void>> Coordinator::clear_partition(model::Context context, model::S
 
 Task<Result<Hlc>> Coordinator::clear(model::Context context) {
     Hlc last;
-    // A cursor that stayed would tell a later restore that its keys are there already. It goes
-    // first, so no region sees an empty partition that still has it.
+    // A restore or an import leaves a cursor that says how far it has come. If that stayed, a later
+    // restore would take the deleted keys for present. It is removed first, so that no region sees
+    // an empty partition that still has it.
     const auto clear_by_keys = [&](model::SlotRange slots) -> Task<Result<void>> {
         model::Request request{.context = context, .ops = {commands::remove_fill_cursor(slots)}};
         consistency::make_strong(request.context);

@@ -49,13 +49,14 @@ public:
 
     // Puts a write that has its id into the series, and says which answers it makes needless.
     void add(model::Request& request) {
+        CHECK(request.id.coordinator >> 48U == 0, "a write belongs to one series");
         request.id.coordinator |= series_number_ << 48U;  // Above the node and its reactor.
         request.needs_from = series_.outstanding.begin()->first;
         CHECK(request.needs_from <= request.id.sequence, "a partition must keep its answer");
         series_.taken += Series::kWrite;
     }
 
-    // Only its reply tells how much room a write has taken.
+    // Counts the room that a write's answers take at the partition. Only its reply tells that.
     void note(const model::Reply& reply) {
         constexpr std::uint64_t kBytesAroundValue = 16;  // Mostly the version of its key.
         for (const model::OpReply& each : reply.answers) {

@@ -52,6 +52,7 @@ std::shared_ptr<Trip> ReactorChannels::new_trip() {
 }
 
 void ReactorChannels::recycle(std::shared_ptr<Trip> trip) {
+    CHECK(trip->sender == nullptr, "another reactor may still read the trip");
     const auto* const request = std::get_if<model::Request>(&trip->asked);
     const auto is_small = [](const model::Op& op) { return bytes_of(op) <= kSpareOpBytesMax; };
     if (spare_.size() < kSpareTripsMax && request != nullptr && request->watched.empty() &&
@@ -60,8 +61,8 @@ void ReactorChannels::recycle(std::shared_ptr<Trip> trip) {
     }
 }
 
-// A trip is refused here or not at all, so none can arrive after its sender has moved on to later
-// requests, unless its outcome was unknown.
+// A full channel refuses a trip here, and never drops or holds one back later. So a trip cannot
+// arrive after its sender has moved on to later requests, unless its outcome was unknown.
 bool ReactorChannels::send(ReactorId to, const std::shared_ptr<Trip>& trip) {
     CHECK(to != world_.reactor());
     Channel& channel = channels_.at(to.value);
@@ -75,7 +76,8 @@ bool ReactorChannels::send(ReactorId to, const std::shared_ptr<Trip>& trip) {
     return true;
 }
 
-// It runs after the tasks that were ready when it was woken.
+// Sends one message to each reactor that has trips waiting. It runs after the tasks that were ready
+// when it was woken, so all their trips share that message.
 Task<void> ReactorChannels::post_all() {
     for (;; co_await has_trips_.wait()) {
         for (; !leaving_.empty(); leaving_.pop_front()) {
@@ -151,6 +153,7 @@ Task<void> ReactorChannels::end_late_guests() {
 }
 
 void ReactorChannels::send_back(ReactorId to, std::shared_ptr<Trip> trip, MonoTime came) {
+    CHECK(to != world_.reactor());
     if (!trip->answer) {
         trip->leader = leader_of_(trip->group);
     } else if (explanation_of(trip->asked) != nullptr) {

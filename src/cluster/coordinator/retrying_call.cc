@@ -87,7 +87,8 @@ Task<void> await_retry(World& world, Duration pause, time::Budget budget, GroupI
     }
 }
 
-// A read may become a transaction too. With an id it keeps its age, and its retries join it.
+// Whether a read may become a transaction. Such a read gets an id too, so that it keeps its age in
+// conflicts over locks, and so that its retries join the run that is under way.
 bool may_be_driven(const model::Request& request) {
     return request.ops.size() > 1 ||
            (!request.ops.empty() && std::holds_alternative<model::Call>(request.ops[0].action));
@@ -98,7 +99,8 @@ bool may_publish(const model::Op& op) {
            (model::is_wide(op) || model::is_message(op));
 }
 
-// For a fetch. Its driver must list the partitions again if this is false.
+// Whether all keys of a fetch lie in these slots. If not, the partition has split, and the driver
+// must list the partitions again.
 bool has_all_keys(model::SlotRange slots, const partition::TxnCall& call) {
     const auto* const fetch = std::get_if<partition::Fetch>(&call.step);
     const auto is_there = [slots](const auto& wanted) {
@@ -171,6 +173,7 @@ void RetryingCalls::submit(std::shared_ptr<Trip> trip, SlotId slot, time::Budget
 void RetryingCalls::submit_to(NodeId node, GroupId group, std::shared_ptr<Trip> trip,
                               time::Budget budget) {
     RetryingCall& one = all_.emplace_back(*this, std::move(trip), SlotId(), budget, 0);
+    CHECK(!one.writes_, "a write needs an id, and only submit() gives it one");
     one.is_single_ = true;
     one.where_.group = group;
     one.send(node, began_);
@@ -217,7 +220,8 @@ RetryingCall::RetryingCall(RetryingCalls& calls, std::shared_ptr<Trip> trip, Slo
     ++calls_.open_;
 }
 
-// A write gets an id, so that it takes effect once, however often it is tried.
+// A write gets an id before its first attempt, so that it takes effect once, however often it is
+// tried. If the clock has no stamp at hand, a write waits for one, and a read goes without an id.
 void RetryingCall::begin() {
     if (request_ != nullptr) {
         if (Result<void> checked = owner_.prepare(*request_, slot_, writes_, calls_.began_);
@@ -249,6 +253,8 @@ Task<void> RetryingCall::await_stamp() {
 }
 
 void RetryingCall::name(Hlc stamp) {
+    CHECK(!request_->is_repeated, "under a new id, a write in doubt could take effect twice");
+    CHECK(request_->id.sequence == 0 || owns_id_, "another call may have sent the caller's id");
     request_->id = owner_.id_of(stamp);
     owns_id_ = true;
     if (writes_) {
@@ -275,6 +281,9 @@ void RetryingCall::set_out() {
 
 // It routes again each time, because the directory may have changed.
 void RetryingCall::attempt(MonoTime now) {
+    CHECK(trip_ != nullptr, "a call that has ended makes no further attempt");
+    CHECK(trip_->sender == nullptr, "the question must not change while another reactor reads it");
+    CHECK(due_ == MonoTime::max(), "a call makes one attempt at a time");
     if (budget_.spent(now) || is_final(last_.code)) {
         return give_up();
     }
@@ -331,7 +340,8 @@ Result<Route> RetryingCall::route_home() {
     return home;
 }
 
-// A read with `ap` turns to the nearest replica.
+// A read that prefers availability to consistency turns to the nearest replica, once the home is
+// out of reach or has not answered for a while.
 void RetryingCall::check_home(MonoTime now) {
     if (is_nearby_ || needs_homes_ || context_ == nullptr ||
         context_->on_partition == model::OnPartition::kConsistent) {
@@ -344,13 +354,15 @@ void RetryingCall::check_home(MonoTime now) {
     }
 }
 
-// A follower may come first. Its refusal decides nothing.
+// Picks the node for an attempt. The first attempt at a read may go to a follower. If that refuses,
+// the next one follows at once, and the refusal does not count as a failure.
 NodeId RetryingCall::pick() {
     const consistency::Need need = need_of(trip_->asked);
     const bool may_choose = is_nearby_ || need.needs_home();
     const bool is_first = !is_at_follower_ && failures_ == 0 && may_choose;
     const auto follower = is_first ? router_.follower_for(need, where_.group) : std::nullopt;
     is_at_follower_ = follower.has_value();
+    CHECK(!writes_ || !is_at_follower_, "try_again() takes a follower's silence for a refusal");
     if (follower) {
         return *follower;
     }
@@ -360,6 +372,8 @@ NodeId RetryingCall::pick() {
 
 // Every attempt ends here, whichever way it has gone.
 void RetryingCall::take(Result<Answered>&& answer) {
+    CHECK(trip_ != nullptr, "an attempt has outlived its call");
+    CHECK(trip_->sender == nullptr, "another reactor may still write the outcome");
     due_ = MonoTime::max();
     if (whole_ != nullptr) {
         explain(model::Span::of(sent_, world_.mono_now()), answer);
@@ -387,6 +401,7 @@ void RetryingCall::record(const Answered& answer) const {
     if (request_ != nullptr) {
         const auto& reply = std::get<model::Reply>(answer);
         if (writes_ && owns_id_) {
+            CHECK(calls_.first_.has_value(), "a write is outstanding until its call ends");
             calls_.first_->note(reply);
         }
         sessions_.certify(*request_, where_.group, node_, reply);
@@ -442,7 +457,8 @@ Task<void> RetryingCall::try_again(Duration took) {
             name(*stamp);
         }
     }
-    // A corrupt answer says as little as no answer.
+    // After no answer or a corrupt one, the write may have taken effect. It stays in doubt until an
+    // attempt succeeds.
     if (writes_ && (last_.code == Errc::kUnknown || last_.code == Errc::kCorrupt) &&
         !MUTANT(coordinator_forgets_attempts)) {
         request_->is_repeated = true;
@@ -515,6 +531,10 @@ void RetryingCall::give_up() {
 void RetryingCall::end(Result<Answered>&& answer) {
     CHECK(trip_ != nullptr, "a call ends once");
     CHECK(trip_->sender == nullptr, "another reactor may still hold its trip");
+    CHECK(calls_.open_ > 0);
+    if (!answer && owns_id_ && request_->is_repeated && !is_nearby_) {
+        CHECK(answer.error().code == Errc::kUnknown, "an earlier attempt may have taken effect");
+    }
     if (whole_ != nullptr) {
         whole_->add_part(std::move(steps_));
     }
@@ -530,8 +550,9 @@ void RetryingCall::end(Result<Answered>&& answer) {
 //
 // What a call must mind because its keyspace has several partitions, or has come to have them.
 
-// A read whose keys have come to lie in two partitions needs their homes, as if it had begun so. A
-// write goes on whole and under its id. The partition of its first key makes a transaction of it.
+// A split between two attempts may put the keys of a request into two partitions. A read then needs
+// their homes, as it would have from the start. A write is never divided, since its parts could not
+// be recognised as a retry. It keeps its id, and its first partition makes a transaction of it.
 void RetryingCall::follow_split() {
     if (is_nearby_ && request_ != nullptr && router_.spans_partitions(*request_, slot_)) {
         if (!consistency::need_of(*context_).is_snapshot) {
@@ -542,7 +563,9 @@ void RetryingCall::follow_split() {
     }
 }
 
-// Transactions stop as soon as a keyspace is to become active, and those under way can end.
+// Routes a step of a transaction or a question about the past. As soon as a keyspace is to become
+// active, fetches are refused, so no transaction begins. The later steps still pass, so that those
+// under way can end.
 Result<Route> RetryingCall::route_without_level(KeyspaceId keyspace) const {
     const Route home = TRY(router_.route(keyspace, slot_));
     const auto* const step = std::get_if<partition::TxnCall>(&trip_->asked);
@@ -564,8 +587,9 @@ Result<Route> RetryingCall::route_without_level(KeyspaceId keyspace) const {
     return home;
 }
 
-// One partition keeps the order of its messages anyway, and the regions of an active keyspace have
-// no common stamps. Listeners rely on a message being stamped above the one that it names.
+// Messages of one client may leave through different partitions. Each therefore names the one
+// before it, so that listeners can restore their order, and is stamped above that one. This is
+// needless with one partition, and impossible in an active keyspace, which has no common stamps.
 void RetryingCall::name_previous_message() {
     const directory::State& directory = owner_.parts_.directory();
     const directory::Keyspace* const keyspace = directory.find(context_->keyspace);
@@ -624,6 +648,7 @@ void RetryingCall::send(NodeId node, MonoTime now) {
 
 // The client may leave while the trip is away, so the trip must point to nothing of the client's.
 void RetryingCall::send_by_channel(base::ReactorId to) {
+    CHECK(trip_->sender == nullptr, "a trip is on one other reactor at a time");
     trip_->due = due_;
     if (!owner_.channels_.send(to, trip_)) {
         return take(fail(Errc::kRetry, "an event loop thread of this node is stuck or overloaded"));
@@ -647,6 +672,8 @@ void RetryingCall::leave_channel() {
 }
 
 void RetryingCall::take_back() {
+    CHECK(trip_ != nullptr);
+    CHECK(trip_->sender == this, "the outcome is that of another call");
     leave_channel();
     if (whole_ != nullptr && trip_->answer) {
         steps_.add_remote(std::move(trip_->how), model::Span::of(sent_, world_.mono_now()));
@@ -656,6 +683,8 @@ void RetryingCall::take_back() {
 
 // A reactor that is stuck keeps the trip, and may still read it. So the call goes on with a copy.
 void RetryingCall::time_out() {
+    CHECK(trip_ != nullptr);
+    CHECK(local_ || trip_->sender == this, "only an attempt on this node times out here");
     local_.reset();
     if (std::exchange(trip_->sender, nullptr) != nullptr) {
         hold(std::make_shared<Trip>(Trip{.asked = trip_->asked}));

@@ -50,7 +50,9 @@ Result<Route> Router::route_write(const model::Context& context, SlotId slot) co
     return home;
 }
 
-// Each branch remembers only its own answers. A retry at another one would count an INCR twice.
+// Chooses the branch of an active keyspace: the one that the context names, or else the nearest. A
+// write in doubt names the branch of its earlier attempt. Each branch remembers only its own
+// answers, so a retry at another one would count an INCR twice.
 Result<Route> Router::route_active(const model::Context& context, SlotId slot, Route first) const {
     const directory::State& directory = parts_.directory();
     if (const Result<void> allowed = consistency::check_for_active(context); !allowed) {

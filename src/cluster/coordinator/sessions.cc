@@ -65,7 +65,8 @@ const model::Losses& Sessions::losses() {
     return losses_;
 }
 
-// Works on a copy: the session has been told only when the front passes the refusal on.
+// This checks a copy of the session. The session itself counts as told of a loss only when the
+// protocol's front end passes the refusal on to the client.
 Result<std::uint64_t> Sessions::admit(const model::Context& context) {
     if (context.session == nullptr) {
         return 0;
@@ -83,7 +84,8 @@ Result<std::uint64_t> Sessions::admit(const model::Context& context) {
     return std::max(known.latest, context.session->checked);
 }
 
-// An answer of the new home does not make the session one that has lost something.
+// The answer is joined with the losses that its attempt was checked against. Otherwise an answer of
+// the new home, whose stamp is above the cut, would later pass for a write that was lost.
 void Sessions::add_answer(const model::Context& context, std::uint64_t admitted, Hlc at,
                           bool writes) {
     if (context.session != nullptr) {
@@ -107,7 +109,8 @@ model::RegionStamps Sessions::seen_elsewhere(const model::Context& context, cons
     return waits ? context.session->regions.without(where.region) : model::RegionStamps();
 }
 
-// A causal read needs no snapshot there. It is a session's read, whose token also learns of causes.
+// In an active keyspace a causal read needs no snapshot. It runs at the level session, and its
+// token also records the writes of other regions on which the value rests.
 void Sessions::prepare_for_active(model::Context& context, const Route& where) const {
     using enum model::Level;
     if (!where.rules().has_peers) {
