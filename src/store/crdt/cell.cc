@@ -77,6 +77,8 @@ void fields(auto& f, base::Like<Cell> auto& cell) {
 }
 
 void encode_cell(const Cell& cell, base::Encoder& out) {
+    CHECK(cell.kind == Kind::kValue || cell.value.empty(), "the encoding would drop the value");
+    CHECK(cell.kind == Kind::kAmount || cell.amount.whole == 0, "the encoding would drop the sum");
     base::write_fields(out, cell);
 }
 

@@ -28,6 +28,7 @@ void fields(auto& f, base::Like<Setting> auto& setting) {
 }
 
 Bytes encode_setting(const Setting& setting) {
+    CHECK(setting.marks_lives || setting.kind <= Setting::Kind::kPersists, "no reader takes it");
     base::Encoder out(sizeof setting.set + sizeof setting.at_ms);  // Too long for a short string.
     base::write_fields(out, setting);
     return std::move(out).take();
@@ -53,8 +54,9 @@ bool setting_lives(const OwnedSetting& one, std::span<const OwnedSetting> all,
            std::ranges::none_of(all, replaces);
 }
 
-// A SET begins a life without writing a setting. Returns whether the setting belongs to another
-// life than the string that shows. Version 1 can tell that only of a setting that is older.
+// Returns whether the setting belongs to another life than the string that shows. A plain SET does
+// not write kBegun, so the string's own dot marks where its life begins. A setting of version 2
+// misses the string if it has not seen that dot, and one of version 1 only if it is older.
 bool misses_string(const OwnedSetting& one, const KeyState& state, const Header& header) {
     const Cell* const set = one.by.is_active() ? state.find(Tag::kRegister, {}, {}) : nullptr;
     if (set == nullptr || set->kind != Kind::kValue || header.cleared.covers(set->dot)) {

@@ -10,17 +10,21 @@
 // with a vector of what the writer had seen. A setting lives unless a setting of another origin has
 // seen it, or a deletion covers it. So a later EXPIRE replaces an earlier one, even with a shorter
 // time, and the living settings are concurrent with each other. Of those the latest deadline wins,
-// and a setting without a deadline, such as PERSIST, beats them all: keeping a key for too long is
-// the lesser harm. The result depends only on the cells of the key, not on the order in which they
-// came or on any clock, so all regions arrive at the same deadline (join_expiry() in header.cc).
+// and a PERSIST (kPersists) beats every deadline: keeping a key for too long is the lesser harm.
+// The result depends only on the cells of the key, not on the order in which they came or on any
+// clock, so all regions arrive at the same deadline (join_expiry() in header.cc).
 //
 // A deadline belongs to one *life* of the key, from its creation to its deletion. Otherwise one
 // region's EXPIRE would kill the list that another region has just deleted and made anew. So from
-// feature level 2 on, active regions write two more kinds of setting. A creation writes one without
-// a deadline, which beats any concurrent deadline for the earlier life. A deletion writes down the
-// deadline that the key had, and concurrent writes that survive the deletion inherit it, unless
-// another setting lives. A plain SET writes no setting. Instead, a setting that has not seen the
-// string cannot give it a deadline.
+// feature level 2 on, active regions write two more kinds of setting. A creation writes kBegun,
+// which like kPersists beats every concurrent deadline. A deletion writes kEnded, with the deadline
+// that the key had. Concurrent writes that survive the deletion inherit that deadline, unless a
+// setting of another kind lives.
+//
+// A plain SET writes a setting only if it finds one that lives. It then writes kLifted, which
+// replaces the settings that it has seen, but never lives itself, and so beats no concurrent
+// deadline. The string is protected by another rule instead: a setting that has not seen the string
+// cannot give it a deadline.
 //
 // Passing the deadline changes no cell. Each reader compares it with its own time, and the key is
 // removed later by an ordinary deletion. The reaper waits with that until it has all that the other
@@ -45,7 +49,7 @@ namespace distkv::crdt {
 
 struct ExpirySetting {
     enum class Kind : std::uint8_t {
-        kLifted = 0,    // There is no expiry, because the string was written anew.
+        kLifted = 0,    // The key was written anew. This only replaces the settings it has seen.
         kExpires = 1,   //
         kPersists = 2,  // A client has asked for the key to stay.
         kBegun = 3,     // The key was created. It stays, whatever was set for an earlier life.

@@ -69,6 +69,8 @@ void KeyState::put(Effect&& effect) {
             return;
         }
     }
+    CHECK(at == cells_.begin() || std::prev(at)->field < effect.field, "lookups need the order");
+    CHECK(at == cells_.end() || effect.field < at->field, "lookups need the order");
     cells_.insert(at, std::move(effect));
 }
 

@@ -85,6 +85,7 @@ namespace {
 // The cell with the greater dot stays, and keeps what the other knew of third cells. Its writer
 // knew that too, but omits cells that it has collected, and a reader may still hold those.
 void keep_knowledge(Cell& stays, const Cell& goes) {
+    CHECK(goes.dot < stays.dot || MUTANT(crdt_last_arrival_wins), "regions would diverge");
     stays.clears.join(goes.clears);
     join(stays.absorbed, goes.absorbed);
 }
@@ -193,8 +194,10 @@ std::vector<Field> garbage(Group group, const Header& header, const model::Versi
         return settled.covers(cell.cell.dot) && settled.covers(cell.cell.clears);
     };
     std::vector<Field> going;
-    // Amounts hold what they absorbed of each other, and a removal hides what it did not see: when
-    // the element does not show, they go together, else nothing but what is covered.
+    // Amounts record what they have absorbed of each other, and a strict removal hides additions
+    // that it did not see. Dropping one such cell alone could make another show again. So they go
+    // only together, when the element does not show. Otherwise only covered cells and ordinary
+    // removals go.
     const bool all = !shows(group, header) && std::ranges::all_of(group, is_settled);
     for (const Effect& cell : group) {
         const bool strict = cell.field.tag == Tag::kStrictMember;
@@ -232,7 +235,7 @@ std::vector<Field> header_garbage(const KeyState& state, const model::VersionVec
     }
     for (const Effect& cell : state.group(Tag::kHeader)) {
         if (!settled.covers(cell.cell.dot) || !settled.covers(cell.cell.clears)) {
-            return {};  // One may hold back what another lifts.
+            return {};  // They go together: one may replace the setting of another.
         }
         fields.push_back(cell.field);
     }
@@ -277,6 +280,7 @@ bool digest_cell(const Effect& cell, Group group, const Header& header, base::En
 }  // namespace
 
 bool digest(Group group, const Header& header, base::Encoder& out) {
+    CHECK(!group.empty());
     const Tag tag = group.front().field.tag;
     if (tag == Tag::kStrictMember && !shows(group, header)) {
         return false;  // Hidden by a removal that will be collected together with them.

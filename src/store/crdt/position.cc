@@ -94,6 +94,7 @@ Bytes encode_position(const Position& position) {
     CHECK(!position.steps.empty());
     Bytes out;
     for (const Step& step : position.steps) {
+        CHECK(out.empty() == (step.gap == Gap::kTop), "kTop between steps would end the position");
         if (!out.empty()) {
             out.push_back(static_cast<char>(step.gap));
         }
@@ -142,6 +143,7 @@ Position at_top(std::int64_t rank, const model::Dot& writer) {
 // Begins a run behind (direction 1) or before (-1) the step that `of` has at that depth. A command
 // moves a rank by one, so ranks do not overflow.
 Position next_in_rank(Position of, std::size_t depth, int direction, const model::Dot& writer) {
+    CHECK(depth < of.steps.size());
     of.steps.resize(depth + 1);
     Step& last = of.steps.back();
     last = {.gap = last.gap, .rank = last.rank + direction, .run = writer};
@@ -176,6 +178,9 @@ Position position_between(const Position* left, const Position* right, const mod
         }
     }
     const Position inner = in_gap(*left, Gap::kRight, writer);
+    // `inner` is too high only if `right` hangs in the right gap of `left`. Then so does all that
+    // hangs on `right`, and its left gap lies between the two.
+    CHECK(high <= low || fits(inner) || fits(in_gap(*right, Gap::kLeft, writer)));
     return fits(inner) ? inner : in_gap(*right, Gap::kLeft, writer);
 }
 

@@ -95,6 +95,7 @@ model::VersionVector beginnings_of(const KeyState& state, const Writer& writer) 
 
 Effect set_value(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
                  Bytes value) {
+    CHECK(!is_amount(tag), "check_cell() would refuse a value under this tag");
     return {field_of(tag, element, writer),
             {.dot = writer.dot,
              .kind = Kind::kValue,
@@ -103,6 +104,7 @@ Effect set_value(const KeyState& state, Tag tag, ByteView element, const Writer&
 }
 
 Effect remove_value(const KeyState& state, Tag tag, ByteView element, const Writer& writer) {
+    CHECK(!is_amount(tag), "an amount is absorbed, not removed");
     return {
         field_of(tag, element, writer),
         {.dot = writer.dot, .kind = Kind::kGone, .clears = seen_of(state, tag, element, writer)}};
@@ -116,11 +118,13 @@ Effect empty_cell(const Field& field, const model::Dot& dot) {
     } else if (field.tag != Tag::kHeader) {
         empty.cell.clears.raise(dot);  // That tells it from a removal (is_void() in cell.h).
     }
+    CHECK(is_void(empty), "loads would take it for a living cell");
     return empty;
 }
 
 void absorb_amounts(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
                     Effects& effects) {
+    CHECK(is_amount(tag), "check_cell() would refuse an amount under this tag");
     const Group group = state.group(tag, element);
     if (group.empty() || !sum_of(group, writer.header_for(state)).any) {
         return;
@@ -146,6 +150,7 @@ void absorb_amounts(const KeyState& state, Tag tag, ByteView element, const Writ
 
 Result<Effect> add_amount(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
                           Amount by) {
+    CHECK(is_amount(tag), "check_cell() would refuse an amount under this tag");
     Effect own{field_of(tag, element, writer),
                {.dot = writer.dot, .kind = Kind::kAmount, .began = writer.dot.hlc}};
     if (const Cell* const before = state.find(own.field)) {
@@ -181,7 +186,8 @@ Result<Effect> add_amount(const KeyState& state, Tag tag, ByteView element, cons
             is_cleared = header.cleared.covers(cell.cell.dot);
         }
     }
-    // Otherwise a count that only a header clears would return, or an old 1e17 swallow each 1.
+    // A total of which nothing shows begins again at zero. If only a header hides it, it would
+    // otherwise return with this newer dot. And a large real total would round small steps away.
     if (!shown && (writer.is_active() || is_cleared)) {
         own.cell.amount = {};
         own.cell.began = writer.dot.hlc;
@@ -248,8 +254,8 @@ Effects begin_life(const KeyState& state, const Writer& writer) {
     return combine(std::move(clearing), {std::move(begun)});
 }
 
-// A deletion would make each other region count all its elements again, whenever a queue runs
-// empty.
+// This writes only a setting, and deletes nothing. A deletion would make each other region count
+// all elements of the key again, and a queue runs empty often.
 Effects end_life(const KeyState& state, const Writer& writer) {
     if (!writer.marks_lives) {
         return clear_key(state, writer);

@@ -41,6 +41,7 @@ bool awaits_heir(const Books& books, const Origin& origin, const EscrowRow& row)
 // If this region is dropped before its peers have heard of this, the next one takes the same
 // rights. So the slice does not grow until all peers have heard.
 void take_all_rights(Books& books, const Origin& origin, Hlc stamp) {
+    CHECK(books.rights(origin) > 0, "what an origin has taken only grows");
     EscrowRow& own = books.rows.at(books.self);
     own.taken[origin] = std::min(kEscrowMax, share_of(own.taken, origin) + books.rights(origin));
     own.raised_at = stamp;
@@ -112,8 +113,10 @@ std::int64_t Books::frozen() const {
     return unsold - value();
 }
 
-// An heir that has not heard of this slice has not heard of these rights either.
+// The slice grows at once here, without waiting for a peer. That is safe because the grant and the
+// slice are in the same write: an heir that has not heard of the slice cannot take the new rights.
 bool Books::grant(std::int64_t amount) {
+    CHECK(amount > 0, "a negative grant would take back rights that may be spent");
     EscrowRow& own = rows[self];
     if (amount > kEscrowMax - std::max(own.granted, own.next_slice)) {
         return false;
@@ -183,6 +186,7 @@ Result<std::int64_t> Books::release(Hlc stamp, model::RegionId region, std::int6
 }
 
 bool Books::spend(std::int64_t amount) {
+    CHECK(amount >= 0, "a negative sale would make rights");
     EscrowRow& own = rows[self];
     if (amount > own.slice - own.used() && !MUTANT(active_sells_anothers_rights)) {
         return false;
