@@ -332,6 +332,7 @@ struct Coordinator::Split {
             if (!part.writes && is_too_large()) {
                 settle(part, too_large());
             } else {
+                CHECK(!part.writes || model::is_left(done[part.places[0].op]), "it has run");
                 calls.submit(trip_for(part), part.places[0].slot, context.budget, number);
             }
         }
@@ -367,12 +368,14 @@ struct Coordinator::Split {
         const auto is_too_old = [](const auto& one) {
             return !one && one.error().code == Errc::kInvalid;
         };
-        // Then the homes find a moment together.
+        // If a partition no longer has that moment, the reads go as one request, and their homes
+        // find a moment together. The other operations of a pipeline stay out of it: after a change
+        // of mode it is sent again, and a write would take effect twice.
         if (std::ranges::any_of(done, is_too_old) && !prefers_snapshot) {
             context.moment = {};
             reply_bytes = 0;
-            find_places(true);
-            make_parts();
+            std::ranges::sort(places, {}, &OpTarget::op);
+            parts.assign(1, Part{.places = places});
             co_await run([](const Part&) { return true; });
         } else if (context.session != nullptr) {  // The client never sees the later answers.
             context.session->snapshot = std::min(context.session->snapshot, moment);
@@ -435,6 +438,7 @@ struct Coordinator::Split {
 
     // For causal reads of an active keyspace: each waits for the causes of those before it.
     Task<void> read_in_order() {
+        CHECK(only_reads(), "these operations may have been sent before");
         std::ranges::sort(places, {}, &OpTarget::op);
         make_parts();
         for (const Part& next : parts) {

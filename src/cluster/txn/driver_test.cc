@@ -66,6 +66,23 @@ TEST_F(Transactions, ACommitSurvivesAPowerCutOfAllItsNodes) {
     EXPECT_EQ(say("MGET d c b a"), "4 3 2 1");
 }
 
+// The partition of c answers late, and by then has lost the moment at which that of a has answered.
+TEST_F(Transactions, ASnapshotThatTurnsToTheHomesLeavesTheWritesOfItsPipeline) {
+    pass(1s);
+    cut(kOutsider, home_of("c"));
+    const Asking how{.context = {.level = model::Level::kPrefix, .is_pipeline = true},
+                     .is_pipeline = true};
+    const auto sent = send(kOutsider, ops_of("GET a, GET c, INCR d"), how);
+    pass(1s);
+    const model::Context context{.keyspace = kKeyspace, .budget = budget()};
+    ASSERT_TRUE(await(start(home_of("d"), at(home_of("d")).coordinator.clear(context))));
+    EXPECT_EQ(say(home_of("d"), "INCR c", {}), "1");
+    pass(1s);
+    mend(kOutsider, home_of("c"));
+    EXPECT_EQ(hear(sent), "- 1");
+    EXPECT_EQ(say("GET d"), "-");
+}
+
 // Its messages lock no key of their own, so it does not need the partition of the empty key.
 TEST_F(Transactions, APipelineOfManyStagesIsOne) {
     cut(home_of("c"), home_of(""));
