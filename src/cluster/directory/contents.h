@@ -2,13 +2,14 @@
 // and which replicas their partitions have. check.h says what always holds.
 //
 // A replica has two attributes. The directory decides what is *wanted* of it. The group's own log
-// decides its *role*, which the group's leader reports. Wanted goes from voter to gone and never
-// back, and no replica id is ever reused, in any group:
+// decides its *role*, which the group's leader reports. Wanted goes from voter to gone. It goes
+// back only while the replica still votes, and so before any node may destroy it (may_stay_on() in
+// branch.h). No replica id is ever reused, in any group:
 //
 //                  PlaceReplica, ReplicaLost       PlaceReplica, Remove, ...      ReplicaGone
 //     (no such id) ───────────────────────► voter ───────────────────────► gone ──────────► erased
 //
-// So even in an old copy of the directory, the id of a gone replica can only mean that same dead
+// So even in an old copy of the directory, the id of a gone replica can only mean that same
 // replica. duty.h (nodes) and next_change.h (leaders) have the rules for acting on a copy.
 //
 // A keyspace with regions has its partitions in each of them. Such a *branch* is a group of its
@@ -241,7 +242,7 @@ struct Keyspace : Policy {
     std::vector<NodeId> unconfirmed = {};  // They may still break the pin (pins.h).
     Hlc sun_moved = {};                    // When the sun last moved the home.
     std::map<std::uint64_t, KeyspaceId> children = {};  // By their number in a scan, from 1.
-    bool is_opening = false;  // A child serves nobody until its parent has been searched.
+    bool is_opening = false;  // A child serves no client until its parent has been searched.
     std::map<SplitCause, std::uint64_t> splits = {};  // How many each cause has made.
     bool was_audited = false;  // Its audit has been turned off, at feature level 2.
     // The last one, unless a split came after it.

@@ -18,7 +18,9 @@
 //   - A refused command changes nothing, and a repeated one has no second effect.
 //
 // check.h lists what holds of every state. Decoding checks it, and the tests do so after every
-// command.
+// command. A CHECK that fails while a command is applied stops every node, and again at each
+// restart. So a CHECK there may rest only on the state and on what the command's own checks have
+// established, never on its sender.
 //
 // **Why a split is safe.** A partition splits without moving a key at the moment of the split.
 // BeginSplit gives each of its branches a twin, a new group that copies the whole partition and

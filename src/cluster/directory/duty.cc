@@ -8,6 +8,7 @@ namespace {
 std::optional<Task> task_of(const Keyspace& keyspace, const Branch& branch, ReplicaId id,
                             const Replica& replica) {
     if (may_destroy(keyspace, branch, replica)) {
+        CHECK(!replica.is_wanted(), "its group still counts on it");
         return replica.destroyed ? std::nullopt : std::optional(Task::kDestroy);
     }
     // A founder may be created late, and then catches up from the others. They count on it as long
@@ -19,11 +20,13 @@ std::optional<Task> task_of(const Keyspace& keyspace, const Branch& branch, Repl
             return at.first != id && at.second.role != Role::kNone;
         });
     if (founds && !has_existed && !replica.lost && replica.role != Role::kNone) {
+        CHECK(!replica.destroyed, "created again, it would have forgotten its votes");
         return Task::kFound;
     }
     if (!replica.is_wanted()) {
         return std::nullopt;
     }
+    CHECK(!replica.lost && !replica.destroyed, "such a replica is never wanted again");
     // Other replicas become voters only after they have caught up, so a voter must have existed.
     if (founds || replica.votes()) {
         return Task::kKeep;

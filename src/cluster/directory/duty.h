@@ -5,11 +5,11 @@
 // replica that this node has since destroyed. Created again under its old id, that replica would
 // have forgotten its votes and acknowledgements, and the other members would not know. Enough such
 // replicas with the initial membership would even found the group a second time. A copy that is new
-// enough cannot want it: the node destroyed it because it was gone, gone is final, and ids are
-// never reused. Within one process, copies only become newer.
+// enough cannot want it: a replica that may be destroyed is never wanted again, and ids are never
+// reused. Within one process, copies only become newer.
 //
-// Everything else may be based on any copy, however old: a gone replica stays gone, and a replica
-// that is already on the disk starts by itself.
+// Everything else may be based on any copy, however old: what one copy allows a node to destroy
+// stays gone, and a replica that is already on the disk starts by itself.
 #pragma once
 
 #include "directory/state.h"

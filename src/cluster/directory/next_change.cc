@@ -65,6 +65,7 @@ raft::Change change_voters(const Goal& goal, const raft::Membership& now,
             change.add_voters.push_back({.id = member.id});
         }
     }
+    CHECK(!now.is_joint(), "one change of voters ends before the next begins");
     const auto living = static_cast<std::size_t>(std::ranges::count_if(
         now.voters, [&](const raft::Member& member) { return goal.is_alive(member.id); }));
     const std::size_t floor = std::min(living, std::max(goal.voters.size(), goal.voters_min));
@@ -84,6 +85,7 @@ raft::Change change_voters(const Goal& goal, const raft::Membership& now,
         }
     }
     CHECK(voters > 0 || now.voters.empty(), "a group keeps a voter");
+    CHECK(after >= floor, "a living voter leaves only if it is replaced, or is one too many");
     return change;
 }
 

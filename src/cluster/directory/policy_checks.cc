@@ -301,7 +301,6 @@ Result<void> check_room(const State& state, std::size_t partitions) {
     const std::size_t others = state.contents().branches.size();
     if (others + partitions > kPartitionsMax) {
         return fail(Errc::kInvalid,
-
                     "a cluster has at most {} partitions, counted in each region, and there are {}",
                     kPartitionsMax, others);
     }

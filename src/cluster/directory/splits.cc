@@ -275,6 +275,9 @@ Result<Answer> run(Editor& state, const Split& command) {
     for (const GroupId twin : command.twins) {
         twin_in[state.find(twin)->region] = twin;
     }
+    CHECK(twin_in.size() == state.followers_of(command.group).size() + 1, "one in each region");
+    CHECK(home.deposed == Deposed::kNo, "a failover drops the twins");
+    CHECK(width_of(home.slots) > 1, "the lower half would have no slot");
     const GroupId new_home = twin_in.at(home.region);
     const model::SlotRange upper = upper_half(home.slots);
     for (const GroupId group : home_and_followers(state, command.group)) {
@@ -289,6 +292,7 @@ Result<Answer> run(Editor& state, const Split& command) {
     }
     for (const GroupId group : command.twins) {
         Branch& twin = state.at(group);
+        CHECK(twin.epoch == home.epoch, "it may have the log of an earlier home");
         twin.twin_since = 0;
         twin.slots = upper;
         twin.epoch = home.epoch + 1;
@@ -315,6 +319,10 @@ Result<Answer> run(Editor& state, const Split& command) {
     }
     Keyspace& keyspace = state.at(home.keyspace);
     ++keyspace.partitions;
+    CHECK(state.branch_of(home.keyspace, home.slots.from) == command.group);
+    CHECK(state.branch_of(home.keyspace, upper.from) == new_home, "each slot has one home");
+    CHECK(state.branches_in(home.keyspace).size() == keyspace.partitions);
+    CHECK(state.twins_of(command.group).empty(), "the upper half would be dropped as outdated");
     ++keyspace.splits[cause_of_split(state, home)];
     keyspace.split_trouble = SplitTrouble::kNone;
     return Answer{.changed = true};
@@ -351,6 +359,7 @@ void drop_outdated_twins(Editor& state) {
         }
     }
     for (const GroupId twin : outdated) {
+        CHECK(state.find(twin)->is_twin(), "only a twin can be dropped without a loss");
         state.forget_branch(twin);
     }
 }

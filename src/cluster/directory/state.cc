@@ -26,6 +26,8 @@ const std::set<GroupId>& groups_in(const auto& table, const auto& key) {
 void BranchIndex::add(GroupId group, const Branch& branch) {
     const auto put = [entry = std::pair(branch.slots.from, group)](BySlot& groups) {
         if (!std::ranges::binary_search(groups, entry)) {
+            // A slot has one home, and one branch in each region.
+            CHECK(!std::ranges::binary_search(groups, entry.first, {}, &BySlot::value_type::first));
             groups.insert(std::ranges::lower_bound(groups, entry), entry);
         }
     };
@@ -143,7 +145,8 @@ std::optional<GroupId> State::branch_of(KeyspaceId keyspace, SlotId slot, Region
         return std::nullopt;
     }
     const BySlot& groups = region == RegionId{} ? index_.by_slot.at(keyspace) : branches->second;
-    // Partitions are usually of one size. A search mispredicts half of its branches.
+    // Partitions are usually of one size, so the place can be computed. That is faster than the
+    // binary search, in which the processor mispredicts half of the jumps.
     if (const std::size_t likely = slot.value * groups.size() / model::kSlots;
         likely + 1 < groups.size() && groups[likely].first <= slot &&
         slot < groups[likely + 1].first) {

@@ -5,8 +5,8 @@
 //     may succeed later; after other errors it never will.
 //   - A repeated command changes nothing and gets the same answer, as far as that still holds. An
 //     outdated one is refused or changes nothing.
-//   - Nothing is taken back: ids are never reused, gone is final, and a partition's change number
-//     and the index of its reported membership only grow.
+//   - Nothing is taken back: ids are never reused, a replica that may be destroyed stays gone, and
+//     a partition's change number and the index of its reported membership only grow.
 #pragma once
 
 #include "directory/command.h"

@@ -50,6 +50,7 @@ std::vector<NodeId> choose(const State& state, const Seen& seen) {
         room_with(candidates, 1, by_rack) >= 3 && room_with(candidates, 2, by_rack) < 5
             ? 3
             : std::max(count_for(serving), std::min<std::size_t>(count_for(candidates.size()), 3));
+    CHECK(count <= candidates.size());
     while (chosen.size() < count) {
         // Regions with room come first, then nodes that are up, then those that stay; then the
         // region and the rack with the fewest voters, nodes that are wanted already, nodes that

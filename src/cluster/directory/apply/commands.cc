@@ -84,8 +84,12 @@ Result<Answer> State::apply(const Command& command) {
         return fail(Errc::kInvalid, "there is no cluster yet: bootstrap it first");
     }
     TRY(check_feature_level(*this, command));
+    const Cluster before = cluster();
     Editor state(std::move(*this));
     Result<Answer> answer = std::visit([&](const auto& one) { return run(state, one); }, command);
+    CHECK((answer && answer->changed) || state.cluster() == before, "only a change issues ids");
+    CHECK(state.cluster().feature_level >= before.feature_level, "newer formats may be on disks");
+    CHECK(state.cluster().id == before.id || before.id == ClusterId{});
     if (answer && answer->changed) {
         drop_outdated_twins(state);
         ++state.contents().cluster.revision;

@@ -34,7 +34,7 @@ std::uint64_t turn_of_half(SlotId first) {
 
 }  // namespace
 
-// As operators know it: the id of its group means nothing to them.
+// Names a partition as operators know it, by its number and its keyspace, not by its group.
 std::string name_of_branch(const State& state, const Branch& branch) {
     const Keyspace& keyspace = *state.find(branch.keyspace);
     const auto is_before = [&](GroupId home) {
@@ -48,6 +48,8 @@ std::string name_of_branch(const State& state, const Branch& branch) {
 void set_gone(Branch& branch, ReplicaId id) {
     Replica& replica = branch.replicas.at(id);
     CHECK(replica.since <= branch.change);
+    CHECK(replica.is_wanted(), "`since` names the change that first gave it up");
+    CHECK(branch.reported_change < branch.change, "an old report would let it be destroyed");
     replica.wanted = Wanted::kGone;
     replica.since = branch.change;
     if (branch.preferred_leader == id) {
@@ -105,7 +107,12 @@ ReplicaId Editor::add_replica(GroupId group, Branch& branch, NodeId node) {
     const ReplicaId id = take_replica();
     CHECK(!branch.replicas.contains(id) || MUTANT(directory_reuses_replica_ids));
     CHECK(branch.replicas.size() < kReplicasMax);
-    // So the reactors of equal nodes talk in pairs, and small keyspaces do not crowd the first.
+    CHECK(find(node) != nullptr);
+    CHECK(!find(node)->is_removed(), "a removed node never reports on its replicas");
+    CHECK(!is_dropping(branch), "its node would destroy a replica that is wanted");
+    CHECK(wanted_on(branch, node) == raft::kNobody || MUTANT(directory_places_twice_on_a_node));
+    // The reactor follows from the partition, so its replicas on equal nodes have the same one. The
+    // keyspace shifts it, so that keyspaces of one partition do not all use the first reactor.
     const auto [from, until] = branch.slots;
     const std::uint64_t place = branch.is_twin()    ? turn_of_half(upper_half(branch.slots).from)
                                 : branch.splits > 0 ? turn_of_half(from)
@@ -123,6 +130,7 @@ ReplicaId Editor::keep_or_add_replica(GroupId group, Branch& branch, NodeId node
         return add_replica(group, branch, node);
     }
     Replica& staying = branch.replicas.at(id);
+    CHECK(!may_destroy(*find(branch.keyspace), branch, staying), "it may have lost its votes");
     staying.wanted = Wanted::kVoter;
     staying.since = branch.change;
     return id;
@@ -133,6 +141,8 @@ GroupId Editor::add_branch(Branch branch, const std::vector<NodeId>& nodes) {
     ++contents_.cluster.next_group.value;
     CHECK(!contents_.branches.contains(group), "ids are never reused");
     CHECK(!nodes.empty());
+    CHECK(branch.replicas.empty(), "all replicas of a new group are its founders");
+    CHECK(contents_.branches.size() < kPartitionsMax, "no node could decode the directory");
     for (const NodeId node : nodes) {
         const ReplicaId replica = add_replica(group, branch, node);
         branch.replicas[replica].role = Role::kVoter;  // It is in the first membership.
@@ -147,6 +157,7 @@ GroupId Editor::add_branch(Branch branch, const std::vector<NodeId>& nodes) {
 // orphans first. If the keyspace returns to that region, it gets new groups.
 void Editor::forget_branch(GroupId group) {
     const Branch branch = std::move(contents_.branches.at(group));
+    CHECK(!branch.is_sole_home(), "it may have the only copy of acknowledged writes");
     contents_.branches.erase(group);
     for (const auto& [id, replica] : branch.replicas) {
         index_.by_node[replica.node].erase(group);
@@ -177,6 +188,7 @@ void Editor::settle(GroupId group) {
     if (!branch.replicas.empty()) {
         return;
     }
+    CHECK(dropping, "a live partition keeps the voters of its last report");
     const KeyspaceId keyspace = branch.keyspace;
     index_.remove(group, branch);
     contents_.branches.erase(found);

@@ -80,6 +80,7 @@ Failover& add_failover(const Failover& failover, Keyspace& keyspace) {
 // than that record, or names writes from after it, sessions and feeds must check themselves again.
 // Returns whether anything has changed.
 bool note_forgotten(const FailOver& command, std::uint64_t revision, Keyspace& keyspace) {
+    CHECK(command.forgotten_from != Hlc{}, "the record would say that all writes are kept");
     const Hlc kept_until{command.forgotten_from.word - 1};
     for (Failover& known : keyspace.failovers) {
         if (known.is_of_forgotten_writes() && known.from == command.to &&
@@ -121,7 +122,8 @@ void make_first(RegionId region, Keyspace& keyspace) {
     std::erase(keyspace.paused, region);
 }
 
-// An operator has ordered it, so neither a tag nor the sun may undo it.
+// Makes that region the wanted home of the partition, on an operator's order. Its tags are changed
+// too, or else the sun is paused, since either would move the home back.
 void want_home(Editor& state, const Branch& home, RegionId region) {
     Keyspace& keyspace = state.at(home.keyspace);
     bool is_tagged = false;
@@ -156,7 +158,8 @@ bool fail_over(Editor& state, GroupId group, const FailOver& command) {
     Branch& home = state.at(group);
     CHECK(home.is_home());
     Keyspace& keyspace = state.at(home.keyspace);
-    // What only an overwritten disk had is gone. Without a standby, waiting would save nothing.
+    // A home on an old disk has lost writes for good. If no standby has them, waiting for a
+    // successor without loss would save nothing, so the failover counts as forced.
     const bool forced =
         command.cause == FailoverCause::kForced ||
         (command.cause == FailoverCause::kOldDisk && home.standbys.confirmed.empty());
@@ -192,6 +195,7 @@ bool fail_over(Editor& state, GroupId group, const FailOver& command) {
                                  keyspace);
     }
     ++failover->partitions;
+    CHECK(!failover->is_finished(), "MoveHome records a loss only in a failover that is under way");
     return true;
 }
 
@@ -229,6 +233,7 @@ Result<Answer> run(Editor& state, const MoveHome& command) {
     if (moves) {
         next.after = std::max(command.after, std::exchange(home.after, {}));
         next.standbys = first_standbys(keyspace, command);
+        CHECK(!std::ranges::contains(next.standbys.wanted, command.to), "it is its own standby");
         next.cut = command.cuts ? command.kept_until : Hlc{};
         // Release 1.0 would take the writes that a cut removes for a lost inheritance.
         const bool knows_cuts = state.cluster().feature_level >= model::kFeatureLevel2;
@@ -241,6 +246,9 @@ Result<Answer> run(Editor& state, const MoveHome& command) {
         }
     }
     state.begin_epoch(command.group, command.to);
+    CHECK(next.is_home());
+    CHECK(!moves || !home.is_home(), "a partition has one home");
+    CHECK(next.deposed == Deposed::kNo);
     return Answer{.changed = true};
 }
 
@@ -254,7 +262,8 @@ Result<Answer> run(Editor& state, const SetStandbys& command) {
         return fail(Errc::kInvalid, "partition " + to_string(command.group) +
                                         " is deposed, or has other standbys by now: plan again");
     }
-    // A removed node may still run. No standby answers it, but they have the only copies.
+    // The leader of such a home may still run on a node that was removed. No standby answers it, so
+    // it would drop them all. But they now have the only copies of the acknowledged writes.
     if (has_lost_majority(home)) {
         return fail(Errc::kInvalid,
                     "partition {} has lost its majority, and keeps its standbys until "
@@ -273,6 +282,8 @@ Result<Answer> run(Editor& state, const SetStandbys& command) {
         }
     }
     CHECK(std::ranges::includes(next.wanted, next.confirmed));
+    CHECK(std::ranges::includes(now.wanted, next.confirmed), "the home has not waited for it");
+    CHECK(!std::ranges::contains(next.wanted, command.group), "it is its own standby");
     return Answer{.changed = std::exchange(now, next) != next};
 }
 
@@ -361,6 +372,7 @@ Result<Answer> run(Editor& state, const ChangeMode& command) {
         one.standbys = {};
         state.index().add(group, one);
     }
+    CHECK(keyspace.changing > 0, "the count includes this partition");
     --keyspace.changing;
     state.begin_epoch(command.group, command.group);
     return Answer{.changed = true};

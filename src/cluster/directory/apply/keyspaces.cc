@@ -62,6 +62,7 @@ void add_child(Editor& state, KeyspaceId id) {
     while (parent.children.contains(number)) {
         ++number;
     }
+    CHECK(number <= model::kChildrenMax, "a scan's cursor has no room for a greater number");
     parent.children[number] = id;
     ++parent.policy_version;
     child.is_opening = true;
@@ -80,6 +81,7 @@ KeyspaceId add_keyspace(Editor& state, const CreateKeyspace& command) {
     ++state.contents().cluster.next_keyspace.value;
     const std::uint64_t partitions = command.placement.size();
     CHECK(!state.contents().keyspaces.contains(id), "ids are never reused");
+    CHECK(id.value <= model::kKeyspaceIdMax, "the names of rows have no room for a greater id");
     if (command.policy.view.empty()) {  // A view takes no writes that could go astray.
         take_name(state, command.name);
     }
@@ -126,7 +128,8 @@ Result<Answer> run(Editor& state, const CreateKeyspace& command) {
             keyspace.partitions == command.placement.size()) {
             return Answer{.keyspace = *there};
         }
-        // A command of its own could come after the successor has become the view, and drop that.
+        // A newer rebuild of a view replaces the successor of an older one, in this same command. A
+        // separate DropKeyspace could come after that successor has become the view, and drop it.
         if (keyspace.state == KeyspaceState::kLive && command.name.starts_with(kViewPrefix) &&
             keyspace.created < command.created) {
             TRY(check_new(state, command));
@@ -200,6 +203,7 @@ Result<Answer> run(Editor& state, const SetPolicy& command) {
         TRY(check_version(keyspace, command.expected_version));
     }
     if (policy.branch_mode() != keyspace.branch_mode()) {
+        CHECK(keyspace.changing <= keyspace.partitions);
         keyspace.changing = keyspace.partitions - keyspace.changing;
         keyspace.was_active = keyspace.may_have_conflicts();
     }

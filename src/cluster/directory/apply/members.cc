@@ -51,7 +51,6 @@ Result<void> check_joiner(const State& state, const Join& command) {
     if (command.info.feature_level < state.cluster().feature_level) {
         return fail(
             Errc::kInvalid,
-
             "the cluster is at feature level {}, the node's software knows only {}: upgrade it",
             state.cluster().feature_level, command.info.feature_level);
     }
@@ -73,6 +72,9 @@ NodeId add_member(Editor& state, const Join& command, RegionId region) {
     const NodeId node = state.contents().cluster.next_node;
     ++state.contents().cluster.next_node.value;
     CHECK(!state.contents().members.contains(node), "ids are never reused");
+    CHECK(state.find(command.incarnation) == nullptr, "one data directory would vote twice");
+    CHECK(state.cluster().regions.contains(region));
+    CHECK(command.info.feature_level >= state.cluster().feature_level, "it could not read the log");
     state.contents().members[node] = {.incarnation = command.incarnation,
                                       .region = region,
                                       .info = command.info,
@@ -84,6 +86,7 @@ NodeId add_member(Editor& state, const Join& command, RegionId region) {
 // Marks the node's replicas as lost and destroyed, since it will never report that. If the node is
 // alive after all, it still keeps its promises, so its votes remain valid.
 void give_up(Editor& state, NodeId node) {
+    CHECK(state.find(node)->is_removed(), "a member reports on its replicas itself");
     const std::set<GroupId> groups = state.branches_on(node);
     for (const GroupId group : groups) {
         Branch& branch = state.at(group);
@@ -171,6 +174,7 @@ Result<Answer> run(Editor& state, const Bootstrap& command) {
         first.policy.is_atomic = true;
     }
     const KeyspaceId keyspace = add_keyspace(state, first);
+    CHECK(node == NodeId{1} && keyspace == KeyspaceId{1}, "a retry gets these as its answer");
     return Answer{.changed = true, .node = node, .keyspace = keyspace};
 }
 
@@ -257,7 +261,6 @@ Result<Answer> run(Editor& state, const UpdateMember& command) {
     }
     if (command.info.feature_level < state.cluster().feature_level) {
         return fail(Errc::kInvalid,
-
                     "the cluster is at feature level {}: start node {} with software that knows it",
                     state.cluster().feature_level, command.node);
     }
@@ -372,6 +375,7 @@ Result<Answer> run(Editor& state, const Remove& command) {
     member.directory_replica = raft::kNobody;
     give_up(state, command.node);
     drop_tombstone(state);
+    CHECK(tombstones(state) <= kTombstonesMax, "no node could decode the directory");
     return Answer{.changed = true};
 }
 

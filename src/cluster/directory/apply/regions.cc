@@ -13,9 +13,9 @@ namespace distkv::directory {
 
 namespace {
 
-// Sessions that have seen more of that region are told (model/session_token.h). A region whose
-// branches still wait to become active has no writes of its own, but release 1.0 notes a drop for
-// it too.
+// Records that a region has left an active keyspace, perhaps with writes that the others lack.
+// Sessions that have seen such writes are told (model/session_token.h). A region whose branches
+// still wait to become active has no writes of its own, but release 1.0 notes a drop for it too.
 void note_drop(const State& state, KeyspaceId id, Keyspace& keyspace, Drop drop) {
     const Cluster& cluster = state.cluster();
     const auto has_peers = [&state](GroupId home) { return state.find(home)->rules().has_peers; };
@@ -119,6 +119,8 @@ Result<Answer> drop_branches(Editor& state, const SetRegions& command, Keyspace&
 GroupId open_branch(Editor& state, GroupId home, RegionId region,
                     const std::vector<NodeId>& nodes) {
     const Branch& like = state.at(home);
+    CHECK(region != RegionId{});
+    CHECK(region != like.region, "a partition has one branch in each region");
     return state.add_branch({.keyspace = like.keyspace,
                              .slots = like.slots,
                              .epoch = like.epoch,
@@ -135,6 +137,7 @@ GroupId open_branch(Editor& state, GroupId home, RegionId region,
 // The "home" of an active partition only stands for it. A peer does that until the new one exists.
 void rebuild_branch(Editor& state, GroupId lost, const std::vector<NodeId>& nodes) {
     const Branch was = state.at(lost);
+    CHECK(has_lost_majority(was), "a branch that can still commit is never replaced");
     const GroupId home = was.is_home() ? state.sources_of(was).front() : was.follows;
     if (was.is_home()) {
         state.begin_epoch(lost, home);
@@ -149,6 +152,7 @@ void rebuild_branch(Editor& state, GroupId lost, const std::vector<NodeId>& node
 }  // namespace
 
 Result<RegionId> add_region(Editor& state, const std::string& name) {
+    CHECK(!state.region_named(name), "names of regions are unique");
     std::map<RegionId, Region>& regions = state.contents().cluster.regions;
     if (!is_name(name) || regions.size() >= kRegionsMax) {
         return fail(Errc::kInvalid, "there is no region '" + name + "', and it cannot be added; '" +
@@ -159,10 +163,13 @@ Result<RegionId> add_region(Editor& state, const std::string& name) {
     return next;
 }
 
-// The planner then opens the other branches.
+// Gives regions to a keyspace that has had none. Its homes count as being in the first, and the
+// planner then opens the branches in the others.
 void give_regions(Editor& state, KeyspaceId id, std::vector<RegionId> regions) {
+    CHECK(!regions.empty());
     for (const GroupId group : state.branches_in(id)) {
         Branch& home = state.at(group);
+        CHECK(home.region == RegionId{}, "the index would keep it under its former region too");
         home.region = regions.front();
         state.index().add(group, home);
     }
@@ -281,6 +288,7 @@ Result<Answer> run(Editor& state, const OpenBranches& command) {
         return fail(Errc::kInvalid, "'{}' has {} partitions, not {}", keyspace.name, homes.size(),
                     command.placement.size());
     }
+    CHECK(old.empty() || old.size() == homes.size(), "a region has all partitions, or none");
     TRY(check_room(state, homes.size() - old.size()));
     TRY(check_placement(state, command.placement, keyspace.replication_factor, command.region));
     if (!old.empty()) {

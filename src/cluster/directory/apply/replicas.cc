@@ -57,7 +57,6 @@ Result<void> check_numbers(const PlaceReplica& command, const Branch& branch, st
     }
     if (command.add != kNoNode && branch.replicas.size() >= kReplicasMax) {
         return fail(Errc::kRetry,
-
                     "{} has {} replicas that are being added or removed: wait until some are done",
                     name, kReplicasMax);
     }
@@ -197,7 +196,6 @@ Result<void> check_report(const ReportMembers& command, const Branch& branch) {
     if (command.change < branch.reported_change && !MUTANT(directory_report_goes_back)) {
         return fail(
             Errc::kInvalid,
-
             "{} knows changes up to {}, the one before it knew more: read the directory first",
             name, command.change);
     }
@@ -251,6 +249,7 @@ Result<Answer> run(Editor& state, const PlaceReplica& command) {
     if (command.add != kNoNode) {
         answer.replica = state.keep_or_add_replica(command.group, branch, command.add);
     }
+    CHECK(wanted_voters(branch) > 0, "no plan gives up the last replica of a partition");
     return answer;
 }
 
@@ -271,6 +270,7 @@ Result<Answer> run(Editor& state, const PlaceAll& command) {
             state.keep_or_add_replica(command.group, branch, node);
         }
     }
+    CHECK(wanted_voters(branch) >= command.nodes.size(), "each of the nodes has a replica");
     return Answer{.changed = true, .number = branch.change};
 }
 
@@ -305,6 +305,7 @@ Result<Answer> run(Editor& state, const ReportMembers& command) {
         replica.role = reported == command.roles.end() ? Role::kNone : reported->second;
     }
     CHECK(command.index >= branch.reported_index || MUTANT(directory_report_goes_back));
+    CHECK(command.change <= branch.change, "later removals would count as reported");
     branch.reported_index = command.index;
     branch.reported_change = command.change;
     state.settle(command.group);
