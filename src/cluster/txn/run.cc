@@ -71,6 +71,27 @@ std::map<SlotId, Share> Run::reads(const PartitionOf& partition_of) {
     return shares;
 }
 
+// A replica does not check a large set when it applies it, because that would hold its reactor
+// (storage::add_folded). So the check is made here, where it can pause, and nothing is logged yet.
+Result<void> Run::check_changes(std::span<const storage::EncodedChange> changes) {
+    constexpr std::uint64_t kRowsOfWork = 8;  // Checking them takes about a microsecond.
+    std::uint64_t rows = 0;
+    const std::function<Result<void>()> pace = [&] {
+        return keys_.is_large() && ++rows % kRowsOfWork == 0 ? keys_.spend(1) : Result<void>();
+    };
+    for (const storage::EncodedChange& change : changes) {
+        Result<void> checked = storage::check_in_steps(change, pace);
+        if (!checked && checked.error().code == Errc::kCorrupt) {
+            return fail(Errc::kInvalid,
+                        "nothing happened, because the request has made malformed data ({}); "
+                        "please report this bug",
+                        checked.error().detail);
+        }
+        TRY(std::move(checked));
+    }
+    return {};
+}
+
 Result<std::map<SlotId, Share>> Run::split(const PartitionOf& partition_of, SlotId decider) {
     commands::Written written = TRY(keys_.finish());
     std::map<SlotId, Share> shares = reads(partition_of);
@@ -94,6 +115,10 @@ Result<std::map<SlotId, Share>> Run::split(const PartitionOf& partition_of, Slot
     if (!storage::split_change_set(written.changes, all)) {
         return commands::too_many_changes();  // One of them is larger than any entry.
     }
+    if (MUTANT(txn_makes_a_malformed_cell) && !all.empty()) {
+        all.back().cells.remove_suffix(1);
+    }
+    TRY(check_changes(all));
     for (std::size_t place = 0; place < all.size(); ++place) {
         const storage::EncodedChange& change = all[place];
         TRY(keys_.spend(1));

@@ -55,6 +55,8 @@ public:
     Result<std::map<SlotId, Share>> split(const PartitionOf& partition_of, SlotId decider);
 
 private:
+    Result<void> check_changes(std::span<const storage::EncodedChange> changes);
+
     FetchedKeys& fetched_;
     commands::Workspace keys_{fetched_};
 };

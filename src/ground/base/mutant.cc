@@ -144,6 +144,7 @@
     X(txn_forgets_decisions, "a new leader does not finish what the last one decided")             \
     X(txn_batch_ignores_watch, "a WATCH misses what an earlier request of the batch wrote")        \
     X(txn_commit_ignores_reads, "a serializable COMMIT does not check what it has read")           \
+    X(txn_makes_a_malformed_cell, "a transaction encodes a cell that no replica can read")         \
     X(txn_large_lets_locks_lapse, "a large request does not renew its locks")                      \
     X(txn_skips_commit_wait, "a write is answered before true time has passed its stamp")          \
     X(commands_forget_idempotency, "a repeat of an idempotency key runs the command again")        \

@@ -251,9 +251,8 @@ Result<void> add_set(model::SpaceId space, ByteView set, Batch& batch) {
     return {};
 }
 
-}  // namespace
-
-Result<void> add_to(Batch* batch, model::SpaceId space, const EncodedChange& change) {
+Result<void> add_checked(Batch* batch, model::SpaceId space, const EncodedChange& change,
+                         const auto& after_row) {
     for (RowReader rows(change.cells); rows.has_more();) {
         const ByteView cell = TRY(rows.next_cell());
         if (!is_plainly_valid(rows.name().field, cell)) {
@@ -261,6 +260,7 @@ Result<void> add_to(Batch* batch, model::SpaceId space, const EncodedChange& cha
             TRY(read_checked(rows.name(), cell, unused));
         }
         add_row(batch, space, change, &rows.name(), cell);
+        TRY(after_row());
     }
     if (change.summary) {
         crdt::Summary unused;
@@ -269,8 +269,20 @@ Result<void> add_to(Batch* batch, model::SpaceId space, const EncodedChange& cha
     }
     for (RowReader rows(change.superseded); rows.has_more();) {
         TRY(rows.next_name());
+        TRY(after_row());
     }
     return {};
+}
+
+}  // namespace
+
+Result<void> add_to(Batch* batch, model::SpaceId space, const EncodedChange& change) {
+    return add_checked(batch, space, change, [] { return Result<void>(); });
+}
+
+Result<void> check_in_steps(const EncodedChange& change,
+                            const std::function<Result<void>()>& after_row) {
+    return add_checked(nullptr, {}, change, after_row);
 }
 
 bool add_folded(Batch& batch, model::SpaceId space, ByteView set,

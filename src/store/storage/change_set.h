@@ -119,8 +119,12 @@ private:
 // Checks all of the change, and adds its rows if there is a batch. That keeps the past: superseded
 // versions stay until they are removed later.
 Result<void> add_to(Batch* batch, model::SpaceId space, const EncodedChange& change);
+// Checks the same, and adds nothing. `after_row` may pause, and an error from it ends the check.
+Result<void> check_in_steps(const EncodedChange& change,
+                            const std::function<Result<void>()>& after_row);
 
-// Adds a set folded and unchecked, if it has too many rows for the batch. Else returns false.
+// Adds a set folded, if it has too many rows for the batch. Else returns false. The set must have
+// been checked before it was proposed: a row that cannot be made stops the whole engine's writes.
 bool add_folded(Batch& batch, model::SpaceId space, ByteView set,
                 std::span<const EncodedChange> its_changes);
 

@@ -106,5 +106,25 @@ TEST(ChangeSet, NamesShareTheirBytesAndGiveTheSameRowsAsCells) {
     EXPECT_TRUE(std::ranges::equal(batch.changes(), to_batch(set).changes(), {}, tied, tied));
 }
 
+TEST(ChangeSet, ACheckInStepsRefusesWhatNoReplicaCouldApply) {
+    const Bytes bytes = encode_change_set(example());
+    std::vector<EncodedChange> changes;
+    ASSERT_TRUE(split_change_set(bytes, changes));
+    int rows = 0;
+    const auto count = [&rows] {
+        ++rows;
+        return Result<void>();
+    };
+    EXPECT_TRUE(check_in_steps(changes[0], count));
+    EXPECT_EQ(rows, 2) << "a cell, and the version that it supersedes";
+    const auto give_up = []() -> Result<void> { return fail(Errc::kRetry, "the lock is lost"); };
+    EXPECT_EQ(check_in_steps(changes[0], give_up).error().code, Errc::kRetry);
+    for (const auto list : {&EncodedChange::cells, &EncodedChange::superseded}) {
+        EncodedChange cut = changes[0];
+        (cut.*list).remove_suffix(1);
+        EXPECT_EQ(check_in_steps(cut, count).error().code, Errc::kCorrupt);
+    }
+}
+
 }  // namespace
 }  // namespace distkv::storage

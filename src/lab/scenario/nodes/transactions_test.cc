@@ -476,5 +476,19 @@ TEST(Driver, TransactionsThatLockInOppositeOrdersAllEnd) {
     });
 }
 
+#if DISTKV_MUTANTS
+TEST(MalformedChanges, AreRefusedBeforeAnyReplicaHasThem) {
+    const base::PlantedBug bug("txn_makes_a_malformed_cell");
+    talk([](Talk& talk) -> Task<void> {
+        EXPECT_SAYS(co_await talk.say(0, "MULTI, SET a 1, SET b 1, EXEC"), "malformed data");
+        EXPECT_SAYS(
+            co_await talk.script(0, "for i = 1, 20000 do redis.call('sadd', KEYS[1], i) end", "a"),
+            "malformed data");
+        EXPECT_EQ(co_await talk.say(0, "INCR a"), "1");
+        EXPECT_EQ(co_await talk.say(0, "INCR b"), "1");
+    });
+}
+#endif
+
 }  // namespace
 }  // namespace distkv::scenario::test
