@@ -26,6 +26,17 @@ constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
 // The pause before a machine that had no room is asked again.
 constexpr Duration kApplyAgainAfter = 10ms;
 
+// A group that has adopted the largest term of the format could never elect a leader again. So the
+// largest term that is taken lies halfway there, far above those that count milliseconds (decision
+// 63), and grows by one each microsecond, which is faster than elections raise a term. A fixed
+// bound would only move the problem. A bound on the leap would shut out new and lagging replicas
+// once the others had taken the largest leap.
+bool is_plausible_term(std::uint64_t term, World& world) {
+    constexpr std::uint64_t kHalfway = std::uint64_t{1} << 61;
+    return term <= kHalfway ||
+           std::cmp_less_equal(term - kHalfway, world.wall_now().time_since_epoch() / 1us);
+}
+
 }  // namespace
 
 Loop::Loop(Context& host, Elections& elections, Sleep& sleep, Snapshots& snapshots,
@@ -154,6 +165,10 @@ void Loop::fire_timers() {
 }
 
 void Loop::take(Address from, GroupMessage& item) {
+    if (!is_plausible_term(item.message.term, host_.world)) {
+        host_.world.mark(world::Mark::kFrameMalformed);
+        return;
+    }
     Group* const group = host_.find(item.group);
     // A candidate gives way to a rival with a lower id. A rival that hears nothing campaigns for
     // ever, and would keep a healthy majority from electing anybody.

@@ -56,5 +56,23 @@ TEST(Loop, WithoutRoomItTakesNoProposalsAndStillVotes) {
     });
 }
 
+TEST(Loop, NoMessageUsesUpTheTerms) {
+    Rig rig;
+    rig.addresses = {{kTwo, kStranger}, {kThree, kStranger}};
+    rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
+        const auto hears = [&](raft::ReplicaId leader, std::uint64_t term) -> Task<bool> {
+            its.say(raft::MessageKind::kHeartbeat, leader, term);
+            co_await world.sleep_for(50ms);
+            co_return host.find(kGroup)->core.term() == term;
+        };
+        EXPECT_FALSE(co_await hears(kTwo, (std::uint64_t{1} << 62) - 1));
+        const auto micros = static_cast<std::uint64_t>(world.wall_now().time_since_epoch() / 1us);
+        const std::uint64_t largest = (std::uint64_t{1} << 61) + micros;
+        EXPECT_TRUE(co_await hears(kTwo, largest));
+        EXPECT_FALSE(co_await hears(kThree, largest + 1'000'000));
+        EXPECT_TRUE(co_await hears(kThree, largest + 1000)) << "the next election has room";
+    });
+}
+
 }  // namespace
 }  // namespace distkv::multiraft::rig
