@@ -261,9 +261,9 @@ Result<time::Interval> DurableClock::interval() {
     const Result<Duration> epsilon = epsilon_at(reading);
     if (!epsilon) {
         return fail(Errc::kRetry,
-                    "commit-wait needs a bound on the clock error of node {}: run chrony or "
+                    "{} of node {}: run chrony or "
                     "ClockBound there, set its clock.error_ms, or set commit_wait=false ({})",
-                    world_.node(), epsilon.error().detail);
+                    kNoClockBound, world_.node(), epsilon.error().detail);
     }
     const time::Interval now = time::Interval::around(reading.wall, *epsilon);
     earliest_ = now.earliest;

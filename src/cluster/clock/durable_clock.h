@@ -21,6 +21,10 @@ namespace distkv::clock {
 // explain less, so a clock must have been wrong.
 inline constexpr Duration kAheadFrom = std::chrono::seconds(5);
 
+// Begins the error of interval(). The codes of errors are frozen, so a coordinator knows this
+// refusal of another node by its text, which release 1.0 sends too.
+inline constexpr std::string_view kNoClockBound = "commit-wait needs a bound on the clock error";
+
 class DurableClock {
 public:
     // `floor` is the result of CeilingFile::load(). A forward jump of the wall of up to

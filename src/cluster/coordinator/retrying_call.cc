@@ -56,6 +56,17 @@ std::unexpected<Error> giving_up(const Error& last, bool may_have_happened) {
     return fail(is_final(last.code) ? last.code : Errc::kRetry, last.detail);
 }
 
+// A leader without a bound on its clock's error stays the leader, and may need an operator, so a
+// client is told at once. A write that may have happened is still retried, to learn its outcome.
+// So are the questions of listeners and change feeds, which wait anyway.
+bool is_refused_for_clock(const Asked& asked, const Error& last) {
+    const auto* const request = std::get_if<model::Request>(&asked);
+    return last.detail.starts_with(clock::kNoClockBound) &&
+           (request == nullptr || !request->is_repeated) &&
+           !std::holds_alternative<model::EventQuery>(asked) &&
+           !std::holds_alternative<model::JournalQuery>(asked);
+}
+
 struct KeyspaceOf {
     auto operator()(
         const base::OneOf<model::Request, model::Scan, model::JournalQuery> auto& one) const {
@@ -488,6 +499,10 @@ Task<void> RetryingCall::try_again(Duration took) {
     const auto pause = std::max(backoff_.next(owner_.retries_), moved ? took : Duration{});
     const GroupId watched = moved ? group : GroupId{};
     co_await await_retry(world_, pause, budget_, watched, route);
+    // This follows the pause, so that a caller that repeats the question cannot spin.
+    if (is_refused_for_clock(trip_->asked, last_)) {
+        co_return give_up();
+    }
     const directory::State& state = owner_.parts_.directory();
     if ((moved || last_.code == Errc::kRetry) && state.find(group) != nullptr &&
         state.home_wanted(group)) {

@@ -221,6 +221,28 @@ TEST(CommitWait, WithoutABoundWritesAreRefusedAndStatusSaysSo) {
     });
 }
 
+TEST(CommitWait, WithoutABoundNoClientWaitsForItsTimeout) {
+    SkewedNodes::play([](SkewedNodes& nodes) -> Task<void> {
+        const std::string key = nodes.key_led_by(1);
+        const std::string other = nodes.key_led_by(2);
+        nodes.has_bounds = false;
+        co_await nodes.let_pass(4s);
+        const std::vector<std::vector<std::string>> refused[] = {
+            {{"SET", key, "1"}},
+            {{"SET", other, "1"}},
+            {{"MULTI"}, {"SET", key, "1"}, {"SET", other, "1"}, {"EXEC"}}};
+        for (const auto& commands : refused) {
+            const WallTime began = nodes.true_time();
+            const std::string said = co_await nodes.say(1, commands);
+            EXPECT_TRUE(said.starts_with("TRYAGAIN") && said.contains("run chrony")) << said;
+            EXPECT_LT(nodes.true_time() - began, 2s);
+        }
+        nodes.has_bounds = true;
+        co_await nodes.let_pass(4s);
+        EXPECT_EQ(co_await nodes.say(1, {{"EXISTS", key, other}}), "0");
+    });
+}
+
 TEST(CommitWait, AWallThatJumpsLosesItsBound) {
     SkewedNodes::play([](SkewedNodes& nodes) -> Task<void> {
         clock::DurableClock& clock = nodes.node(3).clock;
