@@ -79,7 +79,9 @@ Task<Result<ViewSteps>> steps_for(World& world, lua::Interpreter& interpreter, c
     // have come after they were archived, and a COPY brings a stream that is already so.
     const bool is_new = change.is_whole && change.event != "archive" && change.event != "recall";
     if ((is_new || !item.after.mark()) && commands::archived_version_in(change) > 0) {
-        co_return in_stream("its first events are archived; recall them, and rebuild the view");
+        co_return in_stream(
+            "its first events are archived; run `distkv stream recall` for it, and then `distkv "
+            "view rebuild`");
     }
     ViewSteps steps = events_in(change);
     std::vector<lua::Event> events;

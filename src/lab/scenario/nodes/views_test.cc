@@ -384,7 +384,9 @@ TEST(Views, AViewStopsAtEventsThatItCannotHaveAndAtAnotherSource) {
         co_await views.call("POST", "/v1/views",
                             R"({"name":"late","from":"shop","function":"sum"})");
         co_await talk.world.sleep_for(5s);
-        EXPECT_SAYS(co_await views.call("GET", "/v1/views/late"), "its first events are archived");
+        EXPECT_SAYS(co_await views.call("GET", "/v1/views/late"),
+                    "its first events are archived; run `distkv stream recall`");
+        EXPECT_SAYS(co_await views.call("GET", "/v1/cluster"), "stopped: see `distkv view list`");
 
         co_await views.call("DELETE", "/v1/keyspaces/shop");
         co_await views.call("POST", "/v1/keyspaces", shop);
