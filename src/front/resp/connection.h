@@ -244,9 +244,10 @@ struct Connection {
         on_push();
     }
 
-    // The memory held for EXEC. It counts towards the user's limit on requests in flight.
+    // The memory held for EXEC or COMMIT. It counts towards the user's limit on requests in flight.
     [[nodiscard]] std::size_t queued_bytes() const {
-        return (transaction ? transaction->memory : 0) + (watched.empty() ? 0 : watched_bytes);
+        return (transaction ? transaction->memory : 0) + (watched.empty() ? 0 : watched_bytes) +
+               (open && open->snapshot ? open->snapshot->bytes() : 0);
     }
 
     // Marks the open transaction, of MULTI or of BEGIN, so that it cannot commit.

@@ -398,6 +398,39 @@ TEST(Rights, LimitsRefuseByName) {
         });
 }
 
+TEST(Rights, TheLimitOfRepliesHoldsBehindAPrefix) {
+    with_user("~* +@all maxreply=150kb", [](Stage&, Client&, Client& app) -> Task<void> {
+        co_await hears(app, {{"SETRANGE a 199999 x", "200000"},
+                             {"WITH strong GET a", "maxreply"},
+                             {"WITH eventual CERTIFICATE GET a", "maxreply"},
+                             {"PING", "PONG"}});
+        EXPECT_GT((co_await app.ask("WITH strong GETDEL a")).size(), 200'000U);
+    });
+}
+
+TEST(Rights, MessagesForASlowSubscriberAreInFlight) {
+    with_user("~* &* +@all maxinflight=300kb",
+              [](Stage& stage, Client& admin, Client& app) -> Task<void> {
+                  const service::Users& users = stage.service.users();
+                  const std::string publish = "PUBLISH news " + std::string(60'000, 'm');
+                  co_await hears(app, {{"SUBSCRIBE news", "news"}});
+                  for (int i = 0; i < 10; ++i) {
+                      static_cast<void>(co_await admin.ask(publish));
+                      EXPECT_GT((co_await app.reply()).size(), 60'000U);
+                  }
+                  EXPECT_EQ(users.overloads.value(), 0U);
+                  std::uint64_t most = 0;
+                  for (int i = 0; i < 200 && users.overloads.value() == 0; ++i) {
+                      static_cast<void>(co_await admin.ask(publish));
+                      most = std::max(most, users.bytes_in_flight.value());
+                  }
+                  EXPECT_GT(most, 150'000U);
+                  EXPECT_GT(users.overloads.value(), 0U);
+                  co_await stage.world.sleep_for(1s);
+                  EXPECT_EQ(users.bytes_in_flight.value(), 0U) << "the subscriber is disconnected";
+              });
+}
+
 TEST(Rights, LimitsHoldInATransaction) {
     with_user("~* +@all maxreply=150kb maxinflight=300kb",
               [](Stage& stage, Client& admin, Client& app) -> Task<void> {

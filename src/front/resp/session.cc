@@ -50,7 +50,9 @@ RespSession::RespSession(RespService& service, world::Stream& stream, bool choos
         has_rate_ = client_.login && client_.login.user().limits.requests_per_s != 0;
     };
     client_.on_push = [this] {
-        if (idle_ && sending_pushes_.size() == 0) {
+        if (!hold_pushes()) {
+            cancel();
+        } else if (idle_ && sending_pushes_.size() == 0) {
             sending_pushes_.spawn("send_pushes", send_pushes());
         }
     };
@@ -319,7 +321,11 @@ Task<void> RespSession::wait_for(Turn& turn) {
     if (client_.open && belongs_in_snapshot(*command_)) {
         co_await answer_in_snapshot(turn);
     } else if (const auto* later = std::get_if<AnswerLater>(&command_->how)) {
+        const std::size_t before = replies_.size();
         co_await (*later)(turn);
+        if (turn.inner != nullptr && may_lose_reply(*turn.inner)) {
+            limit_reply(replies_, before, *turn.inner);
+        }
         stopwatch_.count(turn.inner == nullptr ? service::Measured::kNot : measured(*turn.inner));
     } else if (blocks(*command_)) {
         co_await block(turn);
@@ -394,9 +400,17 @@ void RespSession::take_pushes() {
     }
 }
 
+// Counts the unsent pushes as in flight. Returns false if they exceed a limit. A push cannot be
+// refused, since its client would not know what it has missed, so the connection must end then.
+bool RespSession::hold_pushes() {
+    const std::size_t unsent = client_.pushes.size() + pushes_in_write_;
+    return unsent <= access::kSmallBytes ||
+           client_.login.hold(std::max(client_.login.held(), bytes_held() + unsent));
+}
+
 void RespSession::become_idle() {
     idle_ = true;
-    if (!client_.pushes.empty()) {
+    if (!client_.pushes.empty() || pushes_in_write_ > 0) {
         client_.on_push();
     }
 }
@@ -408,14 +422,18 @@ Task<void> RespSession::send_pushes() {
             continue;
         }
         writing_ = true;
-        sent_last_ = client_.pushes.size();
+        sent_last_ = pushes_in_write_ = client_.pushes.size();
         service_.statistics().traffic.count_write(client_.pushes);
         const auto sent = co_await stream_.write(std::exchange(client_.pushes, {}));
         writing_ = false;
+        pushes_in_write_ = 0;
         written_.wake_all();
         if (!sent) {
             cancel();
             co_return;
+        }
+        if (idle_) {  // Else run() gives the bytes back.
+            static_cast<void>(client_.login.hold(bytes_held() + client_.pushes.size()));
         }
     }
 }

@@ -69,6 +69,7 @@ private:
     void begin_command();
     void end_command(const Command* command, wire::RespWriter& out, std::size_t before);
     void take_pushes();
+    bool hold_pushes();
     void become_idle();
     Task<void> send_pushes();
 
@@ -128,6 +129,7 @@ private:
 
     // A stream allows one write at a time, so replies and pushes take turns.
     bool writing_ = false;
+    std::size_t pushes_in_write_ = 0;  // Bytes.
     world::Signal written_;
     world::Scope sending_pushes_;
     // Set while the client wants notices. Declared last, so its task ends before the members.

@@ -476,6 +476,20 @@ TEST(Driver, TransactionsThatLockInOppositeOrdersAllEnd) {
     });
 }
 
+TEST(Begin, ItsSnapshotCountsAsInFlight) {
+    talk([](Talk& talk) -> Task<void> {
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER ann on >secret ~* +@all maxinflight=300kb"),
+                  "OK");
+        EXPECT_EQ(co_await talk.say(0, "AUTH ann secret, BEGIN, SETRANGE a 199999 x"), "200000");
+        const service::Users& users = talk.planet.running(1)->service.users();
+        EXPECT_GE(users.bytes_in_flight.value(), 200'000U);
+        EXPECT_SAYS(co_await talk.say(0, "SETRANGE b 199999 x"), "maxinflight");
+        EXPECT_SAYS(co_await talk.say(0, "COMMIT"), "ABORTED");
+        EXPECT_EQ(users.bytes_in_flight.value(), 0U);
+        EXPECT_EQ(co_await talk.say(0, "EXISTS a b"), "0");
+    });
+}
+
 #if DISTKV_MUTANTS
 TEST(MalformedChanges, AreRefusedBeforeAnyReplicaHasThem) {
     const base::PlantedBug bug("txn_makes_a_malformed_cell");
