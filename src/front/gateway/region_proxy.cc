@@ -21,10 +21,11 @@ namespace {
 constexpr std::size_t kReadBytes = std::size_t{64} << 10;
 constexpr int kWrongNodeStatus = 421;  // The node has done nothing, and another one can do it.
 
-// The router knows no users, so all requests count. Seven of the largest fit.
-constexpr service::UncheckedBytes::Budget kRoutedRequests{.name = "the requests in the router",
-                                                          .free_bytes = access::kSmallBytes,
-                                                          .bytes_max = std::size_t{128} << 20};
+// The router knows no users, so all requests and answers count. Seven of the largest fit.
+constexpr service::UncheckedBytes::Budget kRoutedRequests{
+    .name = "the requests and answers in the router",
+    .free_bytes = access::kSmallBytes,
+    .bytes_max = std::size_t{128} << 20};
 
 // A machine that is gone does not refuse a connection. This allows for one lost packet.
 constexpr Duration kConnectsWithin = 2s;
@@ -245,6 +246,10 @@ private:
                                        .fields = fields,
                                        .body = said->body,
                                        .manner = request.manner});
+        // A client may never read its answer. That of a write is sent even without room.
+        if (const auto held = unchecked_.hold(request.body.size() + out.size()); !held && !writes) {
+            co_return co_await refuse(http::http_problem(held.error(), false), request.manner);
+        }
         co_return co_await send(std::move(out));
     }
 

@@ -21,6 +21,7 @@ struct Behind {
     bool hangs = false;   // It takes requests, and does nothing more.
     bool is_ready = true;
     std::size_t answer_bytes_max = SIZE_MAX;  // It dies after so many.
+    std::size_t padding = 0;                  // Bytes that it adds to each answer.
     int asked = 0;                            // Health checks do not count.
 };
 
@@ -62,7 +63,8 @@ Task<void> serve_one(World& world, Behind& behind, std::unique_ptr<world::Stream
         co_return;
     }
     const std::string body = behind.region + ": " + std::string(request.method) + " " +
-                             std::string(request.target) + " " + std::string(request.body);
+                             std::string(request.target) + " " + std::string(request.body) +
+                             std::string(behind.padding, 'x');
     const wire::HttpField version{"ETag",
                                   wire::find_field(request.fields, "If-Match").value_or("")};
     Bytes out;
@@ -205,6 +207,28 @@ TEST(RegionProxy, UnfinishedBodiesShareABudget) {
             }
             EXPECT_TRUE(said.contains(answer)) << said;
         }
+        co_await proxy.stop();
+    }));
+}
+
+TEST(RegionProxy, UnreadAnswersShareThatBudget) {
+    EXPECT_TRUE(sim::run_on_one_node([](World& world) -> Task<void> {
+        Behind us{.region = "us-east", .node = at("us-east", 8010), .padding = 16'000'000};
+        world::Scope scope(world.scheduler());
+        scope.spawn("us", serve(world, us));
+        RegionProxy proxy(world, {.endpoint = kProxy}, {us.node}, {});
+        EXPECT_TRUE((co_await proxy.start()).has_value());
+        std::vector<std::unique_ptr<world::Stream>> strangers;
+        for (int i = 0; i < 8; ++i) {
+            strangers.push_back(*co_await world.streams().connect(kProxy));
+            static_cast<void>(co_await strangers.back()->write(
+                "GET /a HTTP/1.1\r\nHost: shop.example:80\r\nAuthorization: Bearer abc\r\n\r\n"));
+            EXPECT_TRUE(co_await strangers.back()->read(1));
+        }
+        TestClient client(world);
+        EXPECT_TRUE((co_await client.ask("GET")).contains("overloaded"));
+        EXPECT_TRUE((co_await client.ask("PUT")).starts_with("us-east: PUT"));
+        strangers.clear();
         co_await proxy.stop();
     }));
 }
