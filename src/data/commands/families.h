@@ -8,43 +8,48 @@
 
 namespace distkv::commands {
 
-std::span<const Command> string_commands();
-std::span<const Command> basic_key_commands();
-std::span<const Command> cell_commands();
-std::span<const Command> conditional_commands();
-std::span<const Command> guard_commands();
-std::span<const Command> copy_commands();
-std::span<const Command> fill_commands();
-std::span<const Command> view_commands();
-std::span<const Command> lock_commands();
-std::span<const Command> hash_commands();
-std::span<const Command> hash_field_commands();
-std::span<const Command> set_commands();
-std::span<const Command> sorted_set_commands();
-std::span<const Command> sorted_set_range_commands();
-std::span<const Command> sorted_set_algebra_commands();
-std::span<const Command> geo_commands();
-std::span<const Command> key_commands();
-std::span<const Command> older_commands();
-std::span<const Command> all_keys_commands();
-std::span<const Command> reservation_commands();
-std::span<const Command> sequence_commands();
-std::span<const Command> list_commands();
-std::span<const Command> stream_commands();
-std::span<const Command> stream_removal_commands();
-std::span<const Command> stream_delivery_commands();
-std::span<const Command> stream_admin_commands();
-std::span<const Command> event_commands();
-std::span<const Command> archive_commands();
-std::span<const Command> bit_commands();
-std::span<const Command> hyperloglog_commands();
-std::span<const Command> saga_commands();
-std::span<const Command> script_commands();
-std::span<const Command> channel_commands();
-std::span<const Command> conflict_commands();
-std::span<const Command> counter_commands();
-std::span<const Command> sibling_commands();
-std::span<const Command> flag_and_rwset_commands();
+using Family = std::initializer_list<Command>;
+
+extern const Family kAllKeysCommands;
+extern const Family kArchiveCommands;
+extern const Family kBitCommands;
+extern const Family kCellCommands;
+extern const Family kConditionalCommands;
+extern const Family kConflictCommands;
+extern const Family kCopyCommands;
+extern const Family kCounterCommands;
+extern const Family kEventCommands;
+extern const Family kFillCommands;
+extern const Family kFlagAndRwsetCommands;
+extern const Family kGeoCommands;
+extern const Family kGuardCommands;
+extern const Family kHashCommands;
+extern const Family kHashFieldCommands;
+extern const Family kHyperLogLogCommands;
+extern const Family kKeyCommands;
+extern const Family kListCommands;
+extern const Family kLockCommands;
+extern const Family kOlderCommands;
+extern const Family kPublishCommands;
+extern const Family kReservationCommands;
+extern const Family kSagaCommands;
+extern const Family kScriptCommands;
+extern const Family kSequenceCommands;
+extern const Family kSetCommands;
+extern const Family kSiblingCommands;
+extern const Family kSortedSetAlgebraCommands;
+extern const Family kSortedSetCommands;
+extern const Family kSortedSetRangeCommands;
+extern const Family kStreamAdminCommands;
+extern const Family kStreamCommands;
+extern const Family kStreamDeliveryCommands;
+extern const Family kStreamRemovalCommands;
+extern const Family kViewCommands;
+
+namespace plan {
+extern const Family kBasicKeyCommands;
+extern const Family kStringCommands;
+}  // namespace plan
 
 // Whether a node answers that command itself, so that no family has a row for scripts.
 bool is_only_for_nodes(ByteView name);

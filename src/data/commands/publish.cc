@@ -56,7 +56,9 @@ Result<void> count_subscribers(Invocation& call) {
     return {};
 }
 
-constexpr Command kPublishCommands[] = {
+}  // namespace
+
+constinit const Family kPublishCommands = {
     {"publish", -3, kWrite, kNoKeys, "pubsub", "2.0.0",
      "Publishes a message; returns the number of receivers on this node.",
      publish<Event::Kind::kPublished>},
@@ -69,11 +71,5 @@ constexpr Command kPublishCommands[] = {
     {"spublish", -3, kWrite, kNoKeys, "pubsub", "7.0.0", "Publishes a message to a shard channel.",
      publish<Event::Kind::kShardPublished>},
 };
-
-}  // namespace
-
-std::span<const Command> channel_commands() {
-    return kPublishCommands;
-}
 
 }  // namespace distkv::commands

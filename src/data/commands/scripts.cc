@@ -167,9 +167,11 @@ Result<void> script_time(Invocation& call) {
     return {};
 }
 
+}  // namespace
+
 // For clients, rows of resp/command_table.cc replace all these.
 // clang-format off: a table is read by its columns.
-constexpr Command kScriptCommands[] = {
+constinit const Family kScriptCommands = {
     {"cluster", -2, 0, kNoKeys, "cluster", "3.0.0",
      "A container for Redis Cluster commands.", Container{}},
     {"cluster|keyslot", 3, 0, kNoKeys, "cluster", "3.0.0",
@@ -194,8 +196,6 @@ constexpr Command kScriptCommands[] = {
      "Returns 0, without waiting.", script_wait},
 };
 // clang-format on
-
-}  // namespace
 
 model::Op call_of(const lua::Script& script, unsigned flags, wire::RespVersion version) {
     const bool writes = (flags & lua::kNoWrites) == 0;
@@ -223,10 +223,6 @@ bool is_script(const model::Op& op) {
     return model::is_wide(op) &&
            std::ranges::count(kScriptCommands, std::get<model::Call>(op.action).words.front(),
                               &Command::name) > 0;
-}
-
-std::span<const Command> script_commands() {
-    return kScriptCommands;
 }
 
 }  // namespace distkv::commands

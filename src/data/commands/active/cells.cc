@@ -86,23 +86,19 @@ Result<void> run_read_cells(Invocation& call) {
     return {};
 }
 
-constexpr Command kCellCommands[] = {{kReadCellsRow, 2,
-                                      flag::kReadonly | flag::kNoScript | flag::kInternal, kOneKey,
-                                      "active", "-", "Reads the cells of a key.", run_read_cells}};
-
 }  // namespace
+
+constinit const Family kCellCommands = {
+    {kReadCellsRow, 2, flag::kReadonly | flag::kNoScript | flag::kInternal, kOneKey, "active", "-",
+     "Reads the cells of a key.", run_read_cells}};
 
 model::Op read_cells(ByteView key) {
     const ByteView words[] = {kReadCellsRow, key};
-    return call_of(words, kCellCommands[0].flags, kOneKey, wire::RespVersion::k2);
+    return call_of(words, kCellCommands.begin()->flags, kOneKey, wire::RespVersion::k2);
 }
 
 Result<TracedCells> cells_in(const model::OpReply& reply) {
     return base::from_bytes<TracedCells>(TRY(bulk_in(reply)), "the cells of a key");
-}
-
-std::span<const Command> cell_commands() {
-    return kCellCommands;
 }
 
 }  // namespace distkv::commands

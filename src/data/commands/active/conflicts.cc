@@ -230,9 +230,11 @@ Result<void> restore_loser(Invocation& call) {
     return {};
 }
 
+}  // namespace
+
 // For clients, a row of resp/command_table.cc replaces the second.
 // clang-format off: a table is read by its columns.
-constexpr Command kConflictCommands[] = {
+constinit const Family kConflictCommands = {
     {"conflicts", -2, 0, kNoKeys, "active", "-",
      "A container for commands about the conflicts of an active keyspace.", Container{}},
     {"conflicts|list", 6, kReadsConflicts, kKeyOfSubcommand, "active", "-",
@@ -241,8 +243,6 @@ constexpr Command kConflictCommands[] = {
      "Writes a value again that has lost a conflict.", restore_loser},
 };
 // clang-format on
-
-}  // namespace
 
 std::string Conflict::Side::vector() const {
     model::RegionStamps all;
@@ -358,10 +358,6 @@ model::Op restore_conflict(ByteView key, ByteView id, bool is_forced) {
     const ByteView words[] = {"conflicts", "restore", key, id, "FORCE"};
     return call_of(std::span(words).first(is_forced ? 5 : 4), kRestoresConflict, kKeyOfSubcommand,
                    wire::RespVersion::k2);
-}
-
-std::span<const Command> conflict_commands() {
-    return kConflictCommands;
 }
 
 }  // namespace distkv::commands

@@ -140,8 +140,10 @@ constexpr unsigned kOnCounter = kHidden | kActiveOnly;
 constexpr ByteView kReleaseRow = "releasefrozen";
 constexpr unsigned kReleases = kWrite | kOnCounter | kNoScript | kInternal;
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kCounterCommands[] = {
+constinit const Family kCounterCommands = {
     {"bcounter", -2, 0, kNoKeys, "active", "-",
      "A container for commands on counters that never go below zero.", Container{}},
     {"bcounter|decrby", 4, kWrite | kOnCounter, kKeyOfSubcommand, "active", "-",
@@ -156,8 +158,6 @@ constexpr Command kCounterCommands[] = {
      "Releases the frozen units of a dropped region.", release_frozen_units},
 };
 // clang-format on
-
-}  // namespace
 
 Result<void> tend_counter(Workspace& keys, OpenKey& key) {
     if (keys.branch().escrow == nullptr) {
@@ -253,10 +253,6 @@ Result<void> fill_counter(Workspace& keys, OpenKey& key, const model::Change& fr
     books.rows.at(books.self).leaves = !keys.rules().has_peers;
     books.tend(keys.writer().dot.hlc, {});
     return write_books(keys, key, books);
-}
-
-std::span<const Command> counter_commands() {
-    return kCounterCommands;
 }
 
 }  // namespace distkv::commands

@@ -82,8 +82,10 @@ Result<void> rwset_members(Invocation& call) {
     return {};
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kFlagAndRwsetCommands[] = {
+constinit const Family kFlagAndRwsetCommands = {
     {"flag", -2, 0, kNoKeys, "active", "-",
      "A container for commands on flags.", Container{}},
     {"flag|disable", 3, kWrite | kActiveOnly, kKeyOfSubcommand, "active", "-",
@@ -106,11 +108,5 @@ constexpr Command kFlagAndRwsetCommands[] = {
      "Removes members of a remove-wins set; returns how many it had.", rwset_rem},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> flag_and_rwset_commands() {
-    return kFlagAndRwsetCommands;
-}
 
 }  // namespace distkv::commands

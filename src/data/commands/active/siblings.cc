@@ -141,8 +141,10 @@ Result<void> siblings_set(Invocation& call) {
     return {};
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kSiblingCommands[] = {
+constinit const Family kSiblingCommands = {
     {"siblings", -2, 0, kNoKeys, "active", "-",
      "A container for commands on the concurrent values of a string.", Container{}},
     {"siblings|get", 3, kReadonly | kActiveOnly, kKeyOfSubcommand, "active", "-",
@@ -151,8 +153,6 @@ constexpr Command kSiblingCommands[] = {
      "Replaces the values that a context names; returns how many there are now.", siblings_set},
 };
 // clang-format on
-
-}  // namespace
 
 Result<OpReply> act_on_siblings(Workspace& keys, OpenKey& key, const model::Action& action) {
     Result<Bytes> text;
@@ -180,10 +180,6 @@ Result<void> check_merge_function(lua::Interpreter& lua, ByteView code) {
     return TRY(run_merge_code(lua, {.code = code}, "type(merge)", spent)) == "function"
                ? Result<void>()
                : refuse("the code must define `function merge(key, values)`, not as a local");
-}
-
-std::span<const Command> sibling_commands() {
-    return kSiblingCommands;
 }
 
 }  // namespace distkv::commands

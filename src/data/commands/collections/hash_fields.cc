@@ -309,8 +309,10 @@ Result<void> httl(Invocation& call) {
     return {};
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kHashFieldCommands[] = {
+constinit const Family kHashFieldCommands = {
     {"hexpire", -6, kWrite | kFast, kOneKey, "hash", "7.4.0",
      "Lets fields expire after some seconds.", hexpire<kEx>},
     {"hexpireat", -6, kWrite | kFast, kOneKey, "hash", "7.4.0",
@@ -337,11 +339,5 @@ constexpr Command kHashFieldCommands[] = {
      "Returns the seconds until fields expire.", httl<kEx>},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> hash_field_commands() {
-    return kHashFieldCommands;
-}
 
 }  // namespace distkv::commands

@@ -219,8 +219,10 @@ Result<void> hrandfield(Invocation& call) {
     return say_with_values(call, TRY(pick(call, kHash, count)));
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kHashCommands[] = {
+constinit const Family kHashCommands = {
     {"hdel", -3, kWrite | kFast, kOneKey, "hash", "2.0.0",
      "Removes fields of a hash; returns how many existed.", hdel},
     {"hexists", 3, kReadonly | kFast, kOneKey, "hash", "2.0.0",
@@ -255,11 +257,5 @@ constexpr Command kHashCommands[] = {
      "Returns all values of a hash.", hvals},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> hash_commands() {
-    return kHashCommands;
-}
 
 }  // namespace distkv::commands

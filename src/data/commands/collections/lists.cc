@@ -303,8 +303,10 @@ Result<void> linsert(Invocation& call) {
     return {};
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kListCommands[] = {
+constinit const Family kListCommands = {
     {"blmove", 6, kWrite | kDenyOom | kBlocking, kTwoKeys, "list", "6.2.0",
      "As LMOVE, but blocks until there is an element.", lmove<true>},
     {"blmpop", -5, kWrite | kBlocking, {.find = keys_counted_by_second}, "list", "7.0.0",
@@ -351,11 +353,5 @@ constexpr Command kListCommands[] = {
      "As RPUSH, but only if the list exists.", push<kRight, false>},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> list_commands() {
-    return kListCommands;
-}
 
 }  // namespace distkv::commands

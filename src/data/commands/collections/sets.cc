@@ -160,8 +160,10 @@ Result<void> sintercard(Invocation& call) {
     return {};
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kSetCommands[] = {
+constinit const Family kSetCommands = {
     {"sadd", -3, kWrite | kDenyOom | kFast, kOneKey, "set", "1.0.0",
      "Adds members to a set; returns how many are new.", sadd},
     {"scard", 2, kReadonly | kFast, kOneKey, "set", "1.0.0",
@@ -199,11 +201,5 @@ constexpr Command kSetCommands[] = {
      "Stores the result of SUNION.", store_combined<union_of>},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> set_commands() {
-    return kSetCommands;
-}
 
 }  // namespace distkv::commands

@@ -218,8 +218,10 @@ Result<void> idempotency_show(Invocation& call) {
     return say_expiry_of(call, model::hidden_key(Hidden::kIdempotency, key));
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kGuardCommands[] = {
+constinit const Family kGuardCommands = {
     {kGuardedRow, -4, flag::kWrite | flag::kNoScript | flag::kAnyKeys | flag::kHidden |
      flag::kInternal, {.find = keys_counted_by_first}, "coordination", "-",
      "Runs operations under a guard.", run_guarded},
@@ -230,8 +232,6 @@ constexpr Command kGuardCommands[] = {
      "Describes the use of an idempotency key, and counts its repeats.", idempotency_show},
 };
 // clang-format on
-
-}  // namespace
 
 Result<wire::RespArguments> Guard::take(wire::RespArguments words) {
     if (says(words[0], "IDEMPOTENT")) {
@@ -370,10 +370,6 @@ Result<std::vector<OpReply>> answers_within(const OpReply& reply) {
 void say::guarded_call(const Answers& answers, wire::RespWriter& out) {
     const Result<std::vector<OpReply>> within = answers_within(answers.of.front());
     within ? encoded({.of = *within, .at = answers.at}, out) : out.error(within.error().detail);
-}
-
-std::span<const Command> guard_commands() {
-    return kGuardCommands;
 }
 
 }  // namespace distkv::commands

@@ -95,8 +95,10 @@ Result<void> locks_show(Invocation& call) {
     return say_expiry_of(call, key_of_lock(name));
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kLockCommands[] = {
+constinit const Family kLockCommands = {
     {"lock", -3, flag::kWrite | flag::kDenyOom | flag::kFast | flag::kHidden, kOneKey,
      "coordination", "-",
      "Takes or renews a lock for some milliseconds; returns its fencing token.", take_lock},
@@ -109,8 +111,6 @@ constexpr Command kLockCommands[] = {
      "Releases a lock, unless the token is stale.", release_lock},
 };
 // clang-format on
-
-}  // namespace
 
 Result<void> check_guard_name(ByteView what, ByteView name) {
     if (name.empty() || name.size() > kGuardNameBytesMax) {
@@ -130,10 +130,6 @@ Result<void> say_expiry_of(Invocation& call, ByteView hidden_key) {
     call.out.bulk("expires_in_ms");
     call.out.integer(std::get<std::int64_t>(left.answer));
     return {};
-}
-
-std::span<const Command> lock_commands() {
-    return kLockCommands;
 }
 
 }  // namespace distkv::commands

@@ -208,8 +208,10 @@ Result<void> reservation_failures(Invocation& call) {
     return {};
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kReservationCommands[] = {
+constinit const Family kReservationCommands = {
     {"reservation", -2, 0, kNoKeys, "coordination", "-",
      "A container for commands about stocks and their reservations.", Container{}},
     {"reservation|audit", 3, kReadonly | kHidden, kKeyOfSubcommand, "coordination", "-",
@@ -228,11 +230,5 @@ constexpr Command kReservationCommands[] = {
      "Holds units of a stock until they are committed, cancelled or expire.", reserve},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> reservation_commands() {
-    return kReservationCommands;
-}
 
 }  // namespace distkv::commands

@@ -308,9 +308,11 @@ void say_kept_reply(const wire::RespValue& value, wire::RespWriter& out) {
     }
 }
 
+}  // namespace
+
 // For clients, rows of resp/command_table.cc replace these.
 // clang-format off: a table is read by its columns.
-constexpr Command kSagaCommands[] = {
+constinit const Family kSagaCommands = {
     {"saga", -2, 0, kNoKeys, "coordination", "-",
      "A container for commands about sagas.", Container{}},
     {"saga|run", -4, kWrite | kNoScript | kAnyKeys | kHidden, kKeyOfSubcommand, "coordination", "-",
@@ -319,8 +321,6 @@ constexpr Command kSagaCommands[] = {
      "Describes a saga.", saga_show},
 };
 // clang-format on
-
-}  // namespace
 
 Bytes encode(const Saga& saga) {
     return base::to_bytes(saga);
@@ -423,10 +423,6 @@ void say_saga(ByteView id, const Saga& saga, SagaReader reader, wire::RespWriter
         const std::optional<wire::RespValue> value = decoder.next().value_or(std::nullopt);
         value ? say_kept_reply(*value, out) : out.bulk("(too long)");
     }
-}
-
-std::span<const Command> saga_commands() {
-    return kSagaCommands;
 }
 
 }  // namespace distkv::commands

@@ -36,9 +36,11 @@ Result<void> sequences_show(Invocation& call) {
     return {};
 }
 
+}  // namespace
+
 // For clients, a row of resp/command_table.cc replaces the first.
 // clang-format off: a table is read by its columns.
-constexpr Command kSequenceCommands[] = {
+constinit const Family kSequenceCommands = {
     {kLeaseCommand, -2, kLeaseFlags, kOneKey, "coordination", "-",
      "Leases a block of numbers.", lease_numbers},
     {"sequences", -2, 0, kNoKeys, "coordination", "-",
@@ -47,8 +49,6 @@ constexpr Command kSequenceCommands[] = {
      "Returns how many numbers of a sequence nodes have leased.", sequences_show},
 };
 // clang-format on
-
-}  // namespace
 
 model::Op lease_of(ByteView sequence, std::uint64_t count) {
     const std::string digits = std::to_string(count);
@@ -59,10 +59,6 @@ model::Op lease_of(ByteView sequence, std::uint64_t count) {
 bool is_lease(const model::Op& op) {
     const auto* const call = std::get_if<model::Call>(&op.action);
     return call != nullptr && !call->words.empty() && call->words[0] == kLeaseCommand;
-}
-
-std::span<const Command> sequence_commands() {
-    return kSequenceCommands;
 }
 
 }  // namespace distkv::commands

@@ -102,13 +102,13 @@ Result<void> run_fill(Invocation& call) {
     return {};
 }
 
-constexpr Command kFillCommands[] = {
+}  // namespace
+
+constinit const Family kFillCommands = {
     {kFillRow, -4,
      flag::kWrite | flag::kNoScript | flag::kAnyKeys | flag::kHidden | flag::kInternal,
      KeyWords{.find = keys_counted_by_first}, "copy", "-", "Runs steps, and moves a cursor.",
      run_fill}};
-
-}  // namespace
 
 void Fill::encode(base::Encoder& out) const {
     base::write_fields(out, *this);
@@ -155,10 +155,6 @@ Result<FillCursor> fill_cursor_in(const model::OpReply& reply) {
     const Piece piece = TRY(piece_in(reply, {}));
     return piece.change ? base::from_bytes<FillCursor>(piece.change->value.value_or(""))
                         : FillCursor();
-}
-
-std::span<const Command> fill_commands() {
-    return kFillCommands;
 }
 
 }  // namespace distkv::commands

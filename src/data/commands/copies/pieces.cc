@@ -263,16 +263,16 @@ Result<void> run_write_piece(Invocation& call) {
     return {};
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kCopyCommands[] = {
+constinit const Family kCopyCommands = {
     {kReadPieceRow, 3, flag::kReadonly | flag::kNoScript | flag::kHidden | flag::kInternal,
      kOneKey, "copy", "-", "Reads a piece of a key.", run_read_piece},
     {kWritePieceRow, 3, flag::kWrite | flag::kNoScript | flag::kHidden | flag::kInternal,
      kOneKey, "copy", "-", "Applies a change to a key.", run_write_piece},
 };
 // clang-format on
-
-}  // namespace
 
 Result<Piece> piece_of(Workspace& keys, OpenKey& key, ByteView from, std::uint64_t elements_max) {
     const KeyView view = look_at(key.core, keys.now());
@@ -360,10 +360,6 @@ Result<void> rehearse(const Change& change, model::Mode mode) {
     static_cast<void>(TRY(bytes_in(reply)));
     static_cast<void>(TRY(keys.finish()));
     return {};
-}
-
-std::span<const Command> copy_commands() {
-    return kCopyCommands;
 }
 
 std::vector<ShownElement> shown_elements(const model::Change& change) {

@@ -153,16 +153,16 @@ Result<void> run_read_view(Invocation& call) {
 }
 
 constexpr unsigned kOfAView = flag::kNoScript | flag::kHidden | flag::kInternal;
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kViewCommands[] = {
+constinit const Family kViewCommands = {
     {kAdvanceViewRow, -4, flag::kWrite | flag::kAnyKeys | kOfAView,
      KeyWords{.find = keys_counted_by_first}, "copy", "-", "Moves a view on.", run_advance_view},
     {kReadViewRow, 5, flag::kReadonly | kOfAView, kOneKey, "copy", "-",
      "Reads the cursor of a view, and entries of an index.", run_read_view},
 };
 // clang-format on
-
-}  // namespace
 
 std::size_t ViewBatch::Step::bytes() const {
     std::size_t all = key.size() + (term ? term->size() : 0);
@@ -229,10 +229,6 @@ model::Op read_view_part(ByteView name, const EntryRange& range) {
 
 Result<ViewPart> view_part_in(const model::OpReply& reply) {
     return base::from_bytes<ViewPart>(TRY(bytes_in(reply)));
-}
-
-std::span<const Command> view_commands() {
-    return kViewCommands;
 }
 
 }  // namespace distkv::commands

@@ -112,9 +112,11 @@ Result<void> info_in_request(Invocation& call) {
     return {};
 }
 
+}  // namespace
+
 // For clients, rows of resp/command_table.cc replace all these.
 // clang-format off: a table is read by its columns.
-constexpr Command kAllKeysCommands[] = {
+constinit const Family kAllKeysCommands = {
     {"dbsize", 1, kReadonly | kFast, kNoKeys, "server", "1.0.0",
      "Counts the keys of the keyspace.", dbsize_in_request},
     {"info", -1, 0, kNoKeys, "server", "1.0.0",
@@ -127,11 +129,5 @@ constexpr Command kAllKeysCommands[] = {
      "Iterates over the keys of the keyspace.", scan_in_request},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> all_keys_commands() {
-    return kAllKeysCommands;
-}
 
 }  // namespace distkv::commands

@@ -165,8 +165,10 @@ Result<void> restore(Invocation& call) {
 
 constexpr KeyWords kKeysOfSort{.first = 1, .last = 1, .step = 1, .find = key_stored_by_sort};
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kKeyCommands[] = {
+constinit const Family kKeyCommands = {
     {"copy", -3, kWrite | kDenyOom, kTwoKeys, "generic", "6.2.0",
      "Copies a key, with its expiry.", copy},
     {"dump", 2, kReadonly, kOneKey, "generic", "2.6.0",
@@ -197,11 +199,5 @@ constexpr Command kKeyCommands[] = {
      "The same as SORT, without STORE.", sort},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> key_commands() {
-    return kKeyCommands;
-}
 
 }  // namespace distkv::commands

@@ -63,8 +63,10 @@ Result<void> expire(Words words, Plan& plan) {
 
 using enum Lifetime::Kind;
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kBasicKeyCommands[] = {
+constinit const Family kBasicKeyCommands = {
     {"del", -2, kWrite, kManyKeys, "generic", "1.0.0",
      "Deletes keys; returns how many existed.", on_keys<model::Remove, say::sum>},
     {"exists", -2, kReadonly | kFast, kManyKeys, "generic", "1.0.0",
@@ -100,11 +102,6 @@ constexpr Command kBasicKeyCommands[] = {
 };
 // clang-format on
 
-}  // namespace
 }  // namespace plan
-
-std::span<const Command> basic_key_commands() {
-    return plan::kBasicKeyCommands;
-}
 
 }  // namespace distkv::commands

@@ -34,16 +34,12 @@ Result<void> run_stamps_above(Invocation& call) {
 }
 
 constexpr unsigned kOfDelmatch = flag::kWrite | flag::kNoScript | flag::kInternal;
-constexpr Command kOlderCommands[] = {
+}  // namespace
+
+constinit const Family kOlderCommands = {
     {"delmatch.key", 3, kOfDelmatch, kOneKey, "generic", "-",
      "Deletes a key unless it was written after a timestamp.", run_remove_unless_newer},
     {"delmatch.clock", 3, kOfDelmatch | flag::kHidden, kOneKey, "generic", "-",
      "Tells whether new writes come after a timestamp.", run_stamps_above}};
-
-}  // namespace
-
-std::span<const Command> older_commands() {
-    return kOlderCommands;
-}
 
 }  // namespace distkv::commands

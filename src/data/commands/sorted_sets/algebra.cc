@@ -196,8 +196,10 @@ Result<void> combine(Invocation& call) {
 constexpr KeyWords kInputs{.find = keys_counted_by_first};
 constexpr KeyWords kKeyThenInputs{.first = 1, .last = 1, .step = 1, .find = keys_counted_by_second};
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kAlgebraCommands[] = {
+constinit const Family kSortedSetAlgebraCommands = {
     {"zdiff", -3, kReadonly, kInputs, "sorted-set", "6.2.0",
      "Returns the members of the first sorted set that are in none of the others.",
      combine<Operation::kDifference, Outcome::kMembers>},
@@ -217,11 +219,5 @@ constexpr Command kAlgebraCommands[] = {
      "Stores the result of ZUNION.", combine<Operation::kUnion, Outcome::kStored>},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> sorted_set_algebra_commands() {
-    return kAlgebraCommands;
-}
 
 }  // namespace distkv::commands

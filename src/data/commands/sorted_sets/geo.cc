@@ -386,8 +386,10 @@ RespArguments destination_of_georadius(RespArguments words) {
 constexpr KeyWords kKeyThenDestination{
     .first = 1, .last = 1, .step = 1, .find = destination_of_georadius};
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kGeoCommands[] = {
+constinit const Family kGeoCommands = {
     {"geoadd", -5, kWrite | kDenyOom, kOneKey, "geo", "3.2.0",
      "Sets the positions of members; returns how many are new.", geoadd},
     {"geodist", -4, kReadonly, kOneKey, "geo", "3.2.0",
@@ -410,11 +412,5 @@ constexpr Command kGeoCommands[] = {
      "Stores the result of GEOSEARCH.", geosearch<Form::kOptions, true>},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> geo_commands() {
-    return kGeoCommands;
-}
 
 }  // namespace distkv::commands

@@ -217,8 +217,10 @@ Result<void> zremrange(Invocation& call) {
     return {};
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kRangeCommands[] = {
+constinit const Family kSortedSetRangeCommands = {
     {"zcount", 4, kReadonly | kFast, kOneKey, "sorted-set", "2.0.0",
      "Counts the members between two scores.", zcount<By::kScore>},
     {"zlexcount", 4, kReadonly | kFast, kOneKey, "sorted-set", "2.8.9",
@@ -245,11 +247,5 @@ constexpr Command kRangeCommands[] = {
      "As ZRANGE with BYSCORE and REV.", zrange_by<By::kScore, End::kLast>},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> sorted_set_range_commands() {
-    return kRangeCommands;
-}
 
 }  // namespace distkv::commands

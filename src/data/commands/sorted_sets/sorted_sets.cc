@@ -174,8 +174,10 @@ Result<void> zscan(Invocation& call) {
     return scan_collection(call, kSortedSet.type);
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kSortedSetCommands[] = {
+constinit const Family kSortedSetCommands = {
     {"bzmpop", -5, kWrite | kBlocking, {.find = keys_counted_by_second}, "sorted-set", "7.0.0",
      "As ZMPOP, but blocks until there is a member.", zmpop<true>},
     {"bzpopmax", -3, kWrite | kFast | kBlocking, kKeysThenTimeout, "sorted-set", "5.0.0",
@@ -210,11 +212,5 @@ constexpr Command kSortedSetCommands[] = {
      "Returns the score of a member.", zscore},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> sorted_set_commands() {
-    return kSortedSetCommands;
-}
 
 }  // namespace distkv::commands

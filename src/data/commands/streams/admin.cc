@@ -261,8 +261,10 @@ Result<void> xinfo_stream(Invocation& call) {
     return say_end(out, "last-entry", stream, entries.last(1));
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kAdminCommands[] = {
+constinit const Family kStreamAdminCommands = {
     {"xgroup", -2, 0, kNoKeys, "stream", "5.0.0",
      "A container for consumer group commands.", Container{}},
     {"xgroup|create", -5, kWrite | kDenyOom, kKeyOfSubcommand, "stream", "5.0.0",
@@ -285,11 +287,5 @@ constexpr Command kAdminCommands[] = {
      "Describes a stream; with FULL also its entries and groups.", xinfo_stream},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> stream_admin_commands() {
-    return kAdminCommands;
-}
 
 }  // namespace distkv::commands

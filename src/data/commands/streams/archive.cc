@@ -173,8 +173,10 @@ Result<void> erecall(Invocation& call) {
     return note_archived(call, events, pack->before, "recall");
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kArchiveCommands[] = {
+constinit const Family kArchiveCommands = {
     {"epack", -3, flag::kReadonly | flag::kAdmin | flag::kNoScript, kOneKey, "stream", "-",
      "Returns the oldest events of a stream as a pack, for `distkv stream archive`.", epack},
     {"earchive", -4, flag::kWrite | flag::kAdmin | flag::kNoScript, kOneKey, "stream", "-",
@@ -183,8 +185,6 @@ constexpr Command kArchiveCommands[] = {
      "stream", "-", "Puts the events of a pack back, for `distkv stream recall`.", erecall},
 };
 // clang-format on
-
-}  // namespace
 
 Archived archived_in(const model::Change& change) {
     for (const auto& [name, value, expires_ms] : change.elements) {
@@ -207,10 +207,6 @@ Result<EventPack> decode_pack(ByteView bytes) {
 std::string name_of_pack(ByteView bytes) {
     const wire::Digest digest = wire::digest_of(bytes);
     return base::hex(Bytes(digest.begin(), digest.end()));
-}
-
-std::span<const Command> archive_commands() {
-    return kArchiveCommands;
 }
 
 }  // namespace distkv::commands

@@ -361,8 +361,10 @@ Result<void> xautoclaim(Invocation& call) {
     return {};
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kDeliveryCommands[] = {
+constinit const Family kStreamDeliveryCommands = {
     {"xack", -4, kWrite | kFast, kOneKey, "stream", "5.0.0",
      "Acknowledges entries for a group; returns how many were pending.", xack},
     {"xautoclaim", -6, kWrite | kFast, kOneKey, "stream", "6.2.0",
@@ -375,11 +377,5 @@ constexpr Command kDeliveryCommands[] = {
      "Reads new or pending entries as a consumer; can block.", xreadgroup},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> stream_delivery_commands() {
-    return kDeliveryCommands;
-}
 
 }  // namespace distkv::commands

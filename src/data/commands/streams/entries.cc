@@ -427,8 +427,10 @@ Result<void> xread(Invocation& call) {
     return say_streams(call.out, found);
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kStreamCommands[] = {
+constinit const Family kStreamCommands = {
     {"xadd", -5, kWrite | kDenyOom | kFast, kOneKey, "stream", "5.0.0",
      "Appends an entry to a stream; returns its id.", xadd},
     {"xlen", 2, kReadonly | kFast, kOneKey, "stream", "5.0.0",
@@ -445,11 +447,5 @@ constexpr Command kStreamCommands[] = {
      "Removes the oldest entries of a stream; returns how many.", xtrim},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> stream_commands() {
-    return kStreamCommands;
-}
 
 }  // namespace distkv::commands

@@ -275,9 +275,11 @@ Result<void> run_save_state(Invocation& call) {
     return {};
 }
 
+}  // namespace
+
 // For clients, a row of resp/command_table.cc replaces that of ESTATE.
 // clang-format off: a table is read by its columns.
-constexpr Command kEventCommands[] = {
+constinit const Family kEventCommands = {
     {"eappend", -6, flag::kWrite | flag::kDenyOom | flag::kFast, kOneKey, "stream", "-",
      "Appends events once, if their stream is at a version; returns the new one.", eappend},
     {"eread", -3, flag::kReadonly, kOneKey, "stream", "-",
@@ -288,8 +290,6 @@ constexpr Command kEventCommands[] = {
      "stream", "-", "Saves a state in an event stream.", run_save_state},
 };
 // clang-format on
-
-}  // namespace
 
 Result<bool> is_event_stream(Workspace& keys, ByteView key) {
     if (TRY(keys.type_of(key)) != crdt::Type::kStream) {
@@ -344,10 +344,6 @@ model::Op save_state(ByteView key, const lua::Script& reducer, const Fold& fold)
     const Bytes encoded = base::to_bytes(fold);
     const ByteView words[] = {kSaveRow, key, reducer.function, reducer.sha, encoded};
     return call_of(words, flag::kWrite | flag::kDenyOom, kOneKey, wire::RespVersion::k2);
-}
-
-std::span<const Command> event_commands() {
-    return kEventCommands;
 }
 
 }  // namespace distkv::commands

@@ -165,8 +165,10 @@ Result<void> xackdel(Invocation& call) {
     return remover.finish(call);
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kStreamRemovalCommands[] = {
+constinit const Family kStreamRemovalCommands = {
     {"xackdel", -6, kWrite | kFast, kOneKey, "stream", "8.2.0",
      "Acknowledges pending entries, and removes them from the stream.", xackdel},
     {"xdel", -3, kWrite | kFast, kOneKey, "stream", "5.0.0",
@@ -175,11 +177,5 @@ constexpr Command kStreamRemovalCommands[] = {
      "Removes entries of a stream; can spare those that a group still needs.", xdelex},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> stream_removal_commands() {
-    return kStreamRemovalCommands;
-}
 
 }  // namespace distkv::commands

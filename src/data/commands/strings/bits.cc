@@ -224,8 +224,10 @@ Result<void> bitop(Invocation& call) {
     return store_result(call, call.words[2], result, '$', "set");
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kBitCommands[] = {
+constinit const Family kBitCommands = {
     {"bitcount", -2, kReadonly, kOneKey, "bitmap", "2.6.0",
      "Counts the bits of a string that are set.", bitcount},
     {"bitfield", -2, kWrite | kDenyOom, kOneKey, "bitmap", "3.2.0",
@@ -244,12 +246,6 @@ constexpr Command kBitCommands[] = {
      "Sets one bit of a string; returns the previous bit.", setbit},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> bit_commands() {
-    return kBitCommands;
-}
 
 // BITFIELD and BITFIELD_RO: integers of 1 to 64 bits, anywhere in a string.
 

@@ -142,8 +142,10 @@ RespArguments pairs_of_msetex(RespArguments words) {
     return counted_pairs_in(words).value_or(RespArguments());
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kConditionalCommands[] = {
+constinit const Family kConditionalCommands = {
     {"delex", -2, kWrite | kFast, kOneKey, "string", "8.4.0",
      "Deletes a key if its value or its digest meets a condition.", delex},
     {"delifeq", 3, kWrite | kFast, kOneKey, "string", "9.0.0",
@@ -156,11 +158,5 @@ constexpr Command kConditionalCommands[] = {
      "Sets several strings if none of the keys exists.", msetnx},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> conditional_commands() {
-    return kConditionalCommands;
-}
 
 }  // namespace distkv::commands

@@ -82,8 +82,10 @@ Result<void> pfmerge(Invocation& call) {
     return {};
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kHyperLogLogCommands[] = {
+constinit const Family kHyperLogLogCommands = {
     {"pfadd", -2, kWrite | kDenyOom | kFast, kOneKey, "hyperloglog", "2.8.9",
      "Adds elements to a HyperLogLog; returns whether it has changed.", pfadd},
     {"pfcount", -2, kReadonly, kManyKeys, "hyperloglog", "2.8.9",
@@ -92,11 +94,5 @@ constexpr Command kHyperLogLogCommands[] = {
      "Merges HyperLogLogs into the first one.", pfmerge},
 };
 // clang-format on
-
-}  // namespace
-
-std::span<const Command> hyperloglog_commands() {
-    return kHyperLogLogCommands;
-}
 
 }  // namespace distkv::commands

@@ -205,8 +205,10 @@ Result<void> getex(Words words, Plan& plan) {
     return one(words, model::GetAndExpire{*lifetime}, say::value, plan);
 }
 
+}  // namespace
+
 // clang-format off: a table is read by its columns.
-constexpr Command kStringCommands[] = {
+constinit const Family kStringCommands = {
     {"append", 3, kWrite | kDenyOom | kFast, kOneKey, "string", "2.0.0",
      "Appends to a string; returns its length.", append},
     {"decr", 2, kWrite | kDenyOom | kFast, kOneKey, "string", "1.0.0",
@@ -252,11 +254,6 @@ constexpr Command kStringCommands[] = {
 };
 // clang-format on
 
-}  // namespace
 }  // namespace plan
-
-std::span<const Command> string_commands() {
-    return plan::kStringCommands;
-}
 
 }  // namespace distkv::commands
