@@ -10,7 +10,6 @@
 #include "cli/text/format.h"
 #include "directory/check.h"
 #include "directory/contents.h"
-#include "service/database.h"
 
 namespace distkv::cli {
 

@@ -167,7 +167,7 @@ inline constexpr std::uint64_t kForEver = UINT64_MAX;
 
 inline constexpr std::size_t kViewBytesMax = std::size_t{64} << 10;
 
-// Redis's databases are 0 to 15 (service/database.h). Clients keep the number in an int.
+// Redis's databases are 0 to 15 (service/cluster.h). Clients keep the number in an int.
 inline constexpr std::uint64_t kDatabaseNumberMin = 16;
 inline constexpr std::uint64_t kDatabaseNumberMax = INT32_MAX;
 

@@ -3,7 +3,6 @@
 #include <cmath>
 
 #include "base/fields.h"
-#include "commands/strings/real.h"
 #include "commands/words.h"
 
 namespace distkv::commands {
@@ -21,6 +20,15 @@ Result<Wait> wait_of_seconds(ByteView timeout) {
         return refuse("ERR timeout is out of range");
     }
     return Wait{.timeout_ms = static_cast<std::uint64_t>(ms)};
+}
+
+Result<Wait> wait_of_ms(ByteView timeout) {
+    const Result<std::int64_t> ms = integer_in(timeout);
+    if (!ms || *ms < 0) {
+        return refuse(ms ? "ERR timeout is negative"
+                         : "ERR timeout is not an integer or out of range");
+    }
+    return Wait{.timeout_ms = static_cast<std::uint64_t>(*ms)};
 }
 
 void fields(auto& f, base::Like<Blocked> auto& blocked) {

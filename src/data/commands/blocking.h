@@ -16,8 +16,10 @@ struct Wait {
     std::vector<Bytes> words;
 };
 
-// Parses a timeout in seconds, such as "0.5". kInvalid has Redis's text.
+// These parse a timeout: in seconds, such as "0.5", or in whole milliseconds. kInvalid has Redis's
+// text.
 Result<Wait> wait_of_seconds(ByteView timeout);
+Result<Wait> wait_of_ms(ByteView timeout);
 
 // The answer to a model::Call that `did_nothing`.
 //

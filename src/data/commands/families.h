@@ -29,7 +29,6 @@ extern const Family kHyperLogLogCommands;
 extern const Family kKeyCommands;
 extern const Family kListCommands;
 extern const Family kLockCommands;
-extern const Family kOlderCommands;
 extern const Family kPublishCommands;
 extern const Family kReservationCommands;
 extern const Family kSagaCommands;

@@ -2,7 +2,7 @@
 #include <limits>
 
 #include "commands/key_test.h"
-#include "commands/strings/real.h"
+#include "commands/words.h"
 
 namespace distkv::commands {
 namespace {

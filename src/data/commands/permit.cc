@@ -59,10 +59,6 @@ bool works_in_keyspace(const CommandFacts& command) {
            command.name == "config|set" || command.name == "memory|stats";
 }
 
-bool has_word(RespArguments words, ByteView name) {
-    return std::ranges::any_of(words, [name](ByteView word) { return says(word, name); });
-}
-
 bool sorts_by_other_keys(RespArguments words) {
     for (std::size_t i = 2; i + 1 < words.size(); ++i) {
         if ((says(words[i], "BY") || says(words[i], "GET")) && words[i + 1].contains('*')) {

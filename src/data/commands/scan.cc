@@ -3,7 +3,6 @@
 #include "base/digits.h"
 #include "commands/collections/collection.h"
 #include "commands/collections/index.h"
-#include "commands/collections/set_algebra.h"
 #include "commands/replies.h"
 #include "commands/words.h"
 #include "model/scan.h"

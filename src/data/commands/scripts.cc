@@ -153,10 +153,7 @@ Result<void> script_select(Invocation& call) {
 // As in Redis, it does not block. No replica has a script's writes before the script has ended.
 Result<void> script_wait(Invocation& call) {
     static_cast<void>(TRY(integer_in(call.words[1])));
-    if (const auto timeout = integer_in(call.words[2]); !timeout || *timeout < 0) {
-        return refuse(timeout ? "ERR timeout is negative"
-                              : "ERR timeout is not an integer or out of range");
-    }
+    static_cast<void>(TRY(wait_of_ms(call.words[2])));
     call.out.integer(0);
     return {};
 }

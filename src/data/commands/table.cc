@@ -27,7 +27,6 @@ constexpr const Family* kFamilies[] = {&kAllKeysCommands,
                                        &kKeyCommands,
                                        &kListCommands,
                                        &kLockCommands,
-                                       &kOlderCommands,
                                        &kPublishCommands,
                                        &kReservationCommands,
                                        &kSagaCommands,
@@ -86,7 +85,12 @@ const Table<Command>& table() {
 }
 
 std::unexpected<Error> wrong_arity(ByteView name) {
-    return refuse("ERR wrong number of arguments for '" + lower_case(name) + "' command");
+    return refuse("ERR wrong number of arguments for '{}' command", lower_case(name));
+}
+
+std::unexpected<Error> wrong_subcommand_words(RespArguments words) {
+    return refuse("ERR unknown subcommand or wrong number of arguments for {}. Try {} HELP.",
+                  in_quotes(words[1]), upper_case(words[0]));
 }
 
 std::vector<ByteView> keys_named_by(const model::Op& op) {

@@ -154,6 +154,8 @@ inline const Command* row_for(wire::RespArguments words) {
     return table().row_for(words);
 }
 std::unexpected<Error> wrong_arity(ByteView name);
+// Redis's error for a subcommand whose arity fits its row, but whose options do not.
+std::unexpected<Error> wrong_subcommand_words(wire::RespArguments words);
 
 // Returns the operation that runs these words at the partition of their first key.
 model::Op call_of(wire::RespArguments words, unsigned flags, const KeyWords& keys,

@@ -211,12 +211,10 @@ Task<void> HttpTransactions::end_idle_ones() {
 }
 
 void HttpTransactions::write_metrics(metrics::MetricsText& text) const {
-    text.family("distkv_txn_http_open", metrics::Kind::kGauge,
-                "Interactive transactions that are open over HTTP.");
-    text.sample({}, open_.size());
-    text.family("distkv_txn_http_lapsed_total", metrics::Kind::kCounter,
-                "Interactive transactions over HTTP that were idle for too long.");
-    text.sample({}, lapsed_);
+    text.one("distkv_txn_http_open", metrics::Kind::kGauge,
+             "Interactive transactions that are open over HTTP.", open_.size());
+    text.one("distkv_txn_http_lapsed_total", metrics::Kind::kCounter,
+             "Interactive transactions over HTTP that were idle for too long.", lapsed_);
 }
 
 std::vector<http::HttpRoute> HttpTransactions::routes() {

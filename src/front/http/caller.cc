@@ -2,7 +2,6 @@
 
 #include "commands/words.h"
 #include "http/problem.h"
-#include "service/database.h"
 #include "service/server.h"
 #include "wire/base64.h"
 #include "wire/http.h"

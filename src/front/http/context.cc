@@ -214,10 +214,6 @@ namespace {
 
 constexpr double kMillisMax = 1000.0 * 366 * 86'400 * 1000;  // A thousand years.
 
-std::unexpected<Error> wrong(const std::string& what) {
-    return fail(Errc::kInvalid, what);
-}
-
 // Rounds up to whole milliseconds, so that no key expires early.
 Result<model::Lifetime> lifetime_in(const std::string& name, ByteView said, double millis_each) {
     double amount = 0;
@@ -226,7 +222,7 @@ Result<model::Lifetime> lifetime_in(const std::string& name, ByteView said, doub
         std::from_chars(said.data(), end, amount, std::chars_format::fixed);
     const double millis = std::ceil(amount * millis_each);
     if (error != std::errc() || stopped != end || !(millis >= 1 && millis <= kMillisMax)) {
-        return wrong(name + " must be a number above 0, at most a thousand years");
+        return fail(Errc::kInvalid, "{} must be a number above 0, at most a thousand years", name);
     }
     return model::Lifetime{model::Lifetime::Kind::kFor, static_cast<std::int64_t>(millis)};
 }
@@ -237,7 +233,7 @@ Result<model::Lifetime> http_ttl(const wire::HttpTarget& target) {
     const auto seconds = target.find("ttl");
     const auto millis = target.find("ttl_ms");
     if (seconds && millis) {
-        return wrong("the expiry is given twice; use either ttl or ttl_ms");
+        return fail(Errc::kInvalid, "the expiry is given twice; use either ttl or ttl_ms");
     }
     return seconds  ? lifetime_in("ttl", *seconds, 1000)
            : millis ? lifetime_in("ttl_ms", *millis, 1)
@@ -259,7 +255,7 @@ Result<HttpView> http_view(const wire::HttpTarget& target, WallTime now) {
     if (TRY(http_flag(target, "history"))) {
         view.versions_max = limit.value_or(kVersions);
     } else if (limit) {
-        return wrong("limit requires history=true");
+        return fail(Errc::kInvalid, "limit requires history=true");
     }
     return view;
 }
@@ -275,7 +271,7 @@ Result<service::Consistency> http_consistency(const wire::HttpTarget& target) {
 Result<bool> http_flag(const wire::HttpTarget& target, ByteView name) {
     const ByteView said = target.find(name).value_or("false");
     if (said != "true" && said != "false") {
-        return wrong(fmt::format("{} must be true or false", name));
+        return fail(Errc::kInvalid, "{} must be true or false", name);
     }
     return said == "true";
 }
@@ -288,7 +284,8 @@ Result<std::optional<std::uint64_t>> http_number(const wire::HttpTarget& target,
     }
     const auto number = base::to_number<std::uint64_t>(*said);
     if (!number || *number < range.min || *number > range.max) {
-        return wrong(fmt::format("{} must be a number from {} to {}", name, range.min, range.max));
+        return fail(Errc::kInvalid, "{} must be a number from {} to {}", name, range.min,
+                    range.max);
     }
     return number;
 }

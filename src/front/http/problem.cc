@@ -90,13 +90,15 @@ constexpr auto kProblemKinds = std::to_array<ProblemKind>({
 });
 static_assert(kProblemKinds.size() == static_cast<std::size_t>(Problem::kNoRoom) + 1);
 
-HttpReply problem_as(const ProblemKind& kind, ByteView detail) {
+HttpReply problem_as(const ProblemKind& kind, ByteView detail,
+                     const wire::Json::Object& more = {}) {
     wire::Json::Object body{{"type", Bytes(kProblemPath) + Bytes(kind.name)},
                             {"title", Bytes(kind.title)},
                             {"status", std::int64_t{kind.status}}};
     if (!detail.empty()) {
         body.emplace_back("detail", Bytes(detail));
     }
+    body.append_range(more);
     return {.status = kind.status,
             .fields = {{"Content-Type", "application/problem+json"}},
             .body = wire::Json(std::move(body)).line() + '\n'};  // For terminals.
@@ -116,8 +118,8 @@ std::span<const ProblemKind> problem_kinds() {
     return kProblemKinds;
 }
 
-HttpReply http_problem(Problem kind, ByteView detail) {
-    HttpReply reply = problem_as(kProblemKinds[static_cast<std::size_t>(kind)], detail);
+HttpReply http_problem(Problem kind, ByteView detail, const wire::Json::Object& more) {
+    HttpReply reply = problem_as(kProblemKinds[std::to_underlying(kind)], detail, more);
     if (kind == Problem::kNothingHappened || kind == Problem::kTooManyClients) {
         reply.fields.push_back({"Retry-After", "1"});
     }

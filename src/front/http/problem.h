@@ -64,8 +64,9 @@ std::span<const ProblemKind> problem_kinds();  // In the order of Problem.
 
 inline constexpr ByteView kProblemPath = "/v1/problems/";
 
-// `detail` says what is wrong with this one, and what would be right.
-HttpReply http_problem(Problem kind, ByteView detail);
+// `detail` says what is wrong with this one, and what would be right. `more` has further members
+// for the body.
+HttpReply http_problem(Problem kind, ByteView detail, const wire::Json::Object& more = {});
 
 // For an error of the cluster (cluster.h says what its errors mean).
 HttpReply http_problem(const Error& error, bool writes);

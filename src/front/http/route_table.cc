@@ -1,5 +1,7 @@
 #include "http/route_table.h"
 
+#include <ranges>
+
 #include "base/suggestion.h"
 #include "http/fields.h"
 #include "http/problem.h"
@@ -219,12 +221,7 @@ Bytes HttpRoutes::nearest(const HttpTarget& target) const {
             paths.push_back(entry.route.path);
         }
     }
-    Bytes list;
-    for (const ByteView path : paths) {
-        list += list.empty() ? "" : ", ";
-        list += path;
-    }
-    return list;
+    return std::ranges::to<Bytes>(std::views::join_with(paths, ByteView(", ")));
 }
 
 Bytes HttpRoutes::text() const {

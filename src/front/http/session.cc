@@ -112,9 +112,9 @@ Result<Duration> timeout_in(const HttpRequest& request) {
     }
     const auto timeout = time::parse_duration(*said);
     if (!timeout || *timeout <= Duration::zero() || *timeout > time::kDefaultTimeout) {
-        return fail(Errc::kInvalid, "X-DistKV-Timeout must be a duration above 0, at most " +
-                                        time::to_text(time::kDefaultTimeout) +
-                                        ", like 250ms or 1.5s");
+        return fail(Errc::kInvalid,
+                    "X-DistKV-Timeout must be a duration above 0, at most {}, like 250ms or 1.5s",
+                    time::to_text(time::kDefaultTimeout));
     }
     return *timeout;
 }

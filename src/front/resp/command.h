@@ -73,8 +73,10 @@ inline bool may_lose_reply(const Command& command) {
 
 // Handlers read words, and write replies, as commands do.
 
+using commands::has_word;
 using commands::in_quotes;
 using commands::integer_in;
+using commands::is_among;
 using commands::kNotAnInteger;
 using commands::kSyntaxError;
 using commands::lower_case;
@@ -85,5 +87,7 @@ using commands::say_map;
 using commands::say_value;
 using commands::say_values;
 using commands::says;
+using commands::upper_case;
+using commands::wrong_subcommand_words;
 
 }  // namespace distkv::resp

@@ -404,11 +404,10 @@ static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
 
 // The commands that the audit log records. ACL SETUSER and ACL LOG RESET are missing because their
 // handlers write their own entries.
-constexpr ByteView kActs[] = {
-    "acl|deluser",      "client|kill",   "client|unblock",  "config|resetstat", "config|set",
-    "flushall",         "flushdb",       "function|delete", "function|flush",   "function|load",
-    "function|restore", "saga|abandon",  "script|flush",    "slowlog|reset",    "client|pause",
-    "client|unpause",   "latency|reset", "monitor",         "shutdown"};
+constexpr ByteView kActs =
+    "acl|deluser client|kill client|pause client|unblock client|unpause config|resetstat "
+    "config|set flushall flushdb function|delete function|flush function|load function|restore "
+    "latency|reset monitor saga|abandon script|flush shutdown slowlog|reset";
 
 // A row above replaces the row of the same name that scripts use.
 std::vector<Command> all_rows() {
@@ -416,7 +415,7 @@ std::vector<Command> all_rows() {
     for (const Row& each : kCommands) {
         rows.push_back({each,
                         each.name == "auth" || each.name == "hello" || each.name.starts_with("acl"),
-                        std::ranges::count(kActs, each.name) > 0});
+                        is_among(each.name, kActs)});
     }
     for (const commands::Command& each : commands::table().all()) {
         if ((each.flags & commands::flag::kInternal) == 0 &&

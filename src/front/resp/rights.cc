@@ -2,7 +2,6 @@
 
 #include "resp/handlers/handlers.h"
 #include "resp/session.h"
-#include "service/database.h"
 
 namespace distkv::resp {
 
@@ -22,8 +21,7 @@ bool is_for_strangers(const Command& command) {
 // one is refused for a temporary reason, they would run outside their transaction or in another
 // keyspace, so the connection is closed instead.
 bool governs_later_commands(const Command& command) {
-    constexpr ByteView kNames[] = {"multi", "begin", "watch", "select", "consistency", "session"};
-    return std::ranges::count(kNames, command.name) > 0;
+    return is_among(command.name, "multi begin watch select consistency session");
 }
 
 Result<void> log_in_by_connection(RespService& service, Connection& client) {

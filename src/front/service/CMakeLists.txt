@@ -1,3 +1,3 @@
 distkv_module(service TEST_DEPS sim memory_cluster
-  PUBLIC audit_log.h cluster.h conflict_search.h consistency.h copies.h counters.h database.h
-    event_watch.h feed.h last_backup.h logins.h sagas.h server.h service.h users.h views.h)
+  PUBLIC audit_log.h cluster.h conflict_search.h consistency.h copies.h counters.h
+    event_watch.h feed.h logins.h sagas.h server.h service.h users.h views.h)

@@ -15,6 +15,7 @@
 #pragma once
 
 #include "access/tokens.h"
+#include "access/users.h"
 #include "model/event.h"
 #include "model/feature_level.h"
 #include "model/journal.h"
@@ -62,6 +63,25 @@ public:
 // The keyspace of a client that has chosen none, unless its user has one of its own.
 inline constexpr ByteView kDefaultKeyspace = "default";
 
+// Redis's databases, which clients select by number. 0 is the default keyspace. 1 to 15 are
+// keyspaces of one partition each, so that programs written for a single Redis find all keys
+// together. Each is created by its first write.
+//
+// Two more ways lead a client that knows only numbers to a keyspace with a name. A keyspace can be
+// given a number from 16 on (Topology::find_numbered), and a user can have a keyspace of its own,
+// which is database 0 for that user (access::User::keyspace).
+inline constexpr std::uint64_t kDatabases = 16;  // The default of Redis.
+
+// "default", "db1" to "db15": what their keyspaces are called, also over HTTP. (A bare number would
+// be taken for the id of a keyspace.)
+std::string database_name(std::uint64_t number);
+
+// The same, as that user sees it.
+std::string database_name(std::uint64_t number, const access::User& user);
+
+// Returns nullopt if the keyspace is no database.
+std::optional<std::uint64_t> database_named(ByteView name);
+
 struct Keyspace {
     KeyspaceId id;
     std::string name;
@@ -94,7 +114,7 @@ struct ScanPage {
 
 // What a feed must know of its keyspace.
 struct Journal {
-    KeyspaceId keyspace;  // Never a placeholder (database.h).
+    KeyspaceId keyspace;  // Never a placeholder for a database.
     std::string name;
     std::uint64_t revision = 0;                // Cluster::losses() has all losses up to this one.
     model::Mode mode = model::Mode::kPrimary;  // The strictest of its partitions.
@@ -130,7 +150,7 @@ struct NodeFacts {
     std::string version;
     std::uint64_t members = 0;
     std::uint64_t feature_level = model::kFeatureLevelKnown;  // Of the cluster.
-    std::vector<std::uint64_t> databases;  // Those of database.h that have a keyspace; ascending.
+    std::vector<std::uint64_t> databases;  // The numbered ones that have a keyspace; ascending.
     std::optional<NodeId> silent = {};     // A member that it does not hear, if there is one.
 };
 
@@ -213,7 +233,7 @@ class Topology {
 public:
     virtual ~Topology() = default;
 
-    // Fails with kNotFound, or with kRetry while that is not known. A database (database.h) is
+    // Fails with kNotFound, or with kRetry while that is not known. A numbered database is
     // always found: the id stands for its keyspace even if there is none yet.
     virtual Result<Keyspace> find_keyspace(ByteView name) = 0;
     // The same for the keyspace that was given this database number, which is 16 or more.

@@ -36,9 +36,8 @@ Result<std::uint64_t> parse_age(ByteView text) {
 Result<std::uint64_t> parse_versions(ByteView text) {
     const std::int64_t count = commands::integer_in(text).value_or(0);
     if (count < 1 || std::cmp_greater(count, consistency::kVersionsMax)) {
-        return refuse(
-            fmt::format("the number of versions must be 1 to {}, not {}; strong misses none",
-                        consistency::kVersionsMax, in_quotes(text)));
+        return refuse("the number of versions must be 1 to {}, not {}; strong misses none",
+                      consistency::kVersionsMax, in_quotes(text));
     }
     return static_cast<std::uint64_t>(count);
 }

@@ -2,6 +2,7 @@
 // and imports need nothing else of a node.
 #pragma once
 
+#include "base/digits.h"
 #include "commands/copies/fill.h"
 #include "service/cluster.h"
 #include "world/world.h"
@@ -68,5 +69,18 @@ Task<Result<void>> fill(World& world, Cluster& cluster, model::Context context,
 
 // Returns the position that all partitions have reached. A fill may go on from there.
 Task<Result<commands::FillCursor>> fill_cursor(Cluster& cluster, model::Context context);
+
+// When each keyspace was last backed up. `distkv backup run` reports that, and a shared setting
+// keeps it.
+
+// It goes by the id, so a new keyspace of the same name has had no backup.
+inline std::string backup_setting(KeyspaceId keyspace) {
+    return std::string(model::kBackupPrefix) + std::to_string(keyspace.value);
+}
+
+// Returns the second, since 1970, before which a backup has all writes; 0 if there is no backup.
+inline std::int64_t last_backup(const model::SharedSettings& settings, KeyspaceId keyspace) {
+    return base::to_number<std::int64_t>(settings.text_of(backup_setting(keyspace))).value_or(0);
+}
 
 }  // namespace distkv::service

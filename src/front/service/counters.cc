@@ -69,8 +69,7 @@ void write_metrics(const Counters& resp, const HttpCounters& http, MetricsText& 
          "Folds that ended because their reducer failed.", &Counters::failed_reducers},
     };
     for (const Family& family : kOfCommands) {
-        text.family(family.name, family.kind, family.help);
-        text.sample({}, resp.*family.value);
+        text.one(family.name, family.kind, family.help, resp.*family.value);
     }
     text.family("distkv_http_answers_total", Kind::kCounter, "HTTP responses by status.");
     for (const auto& [status, answers] : http.answers) {

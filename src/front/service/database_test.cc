@@ -1,6 +1,7 @@
-#include "service/database.h"
 
 #include <gtest/gtest.h>
+
+#include "service/cluster.h"
 
 namespace distkv::service {
 namespace {

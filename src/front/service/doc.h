@@ -56,12 +56,10 @@
 //     users.h, logins.h  the users and their limits; passwords, certificates and tokens
 //     audit_log.h        logins, refusals and administrative acts
 //     consistency.h      the levels, as clients name them
-//     database.h         Redis's numbered databases
 //     event_watch.h      follows the events of partitions, for blocking commands and channels
 //     feed.h             change data capture: merges the journals of partitions by stamp
 //     copies.h           reads a whole keyspace and fills one, for backups and imports
 //     views.h, sagas.h   reads views and indexes; runs sagas
 //     conflict_search.h  reads the conflict logs of an active keyspace
 //     counters.h         what a node counts about its clients
-//     last_backup.h      when each keyspace was last backed up
 #pragma once

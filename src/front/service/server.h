@@ -89,9 +89,8 @@ public:
             return {};
         }
         release();
-        return fail(Errc::kRetry, std::string("overloaded: ") + budget_.name +
-                                      " would take more than " + std::to_string(budget_.bytes_max) +
-                                      " bytes");
+        return fail(Errc::kRetry, "overloaded: {} would take more than {} bytes", budget_.name,
+                    budget_.bytes_max);
     }
     void release() {
         if (held_ > 0) {

@@ -71,4 +71,21 @@ std::optional<TraceParent> parse_traceparent(ByteView header) {
     return parent.trace == TraceId{} || parent.span == 0 ? std::nullopt : std::optional(parent);
 }
 
+std::string database_name(std::uint64_t number) {
+    return number == 0 ? std::string(kDefaultKeyspace) : "db" + std::to_string(number);
+}
+
+std::string database_name(std::uint64_t number, const access::User& user) {
+    return number == 0 && !user.keyspace.empty() ? user.keyspace : database_name(number);
+}
+
+std::optional<std::uint64_t> database_named(ByteView name) {
+    for (std::uint64_t number = 0; number < kDatabases; ++number) {
+        if (name == database_name(number)) {
+            return number;
+        }
+    }
+    return std::nullopt;
+}
+
 }  // namespace distkv::service

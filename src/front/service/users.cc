@@ -1,6 +1,5 @@
 #include "service/users.h"
 
-#include "service/database.h"
 #include "world/deadline.h"
 
 namespace distkv::service {

@@ -3,7 +3,7 @@
 #include "admin/keyspaces/new_keyspace.h"
 #include "commands/request.h"
 #include "commands/workspace.h"
-#include "service/database.h"
+#include "service/cluster.h"
 #include "world/deadline.h"
 
 namespace distkv::node {

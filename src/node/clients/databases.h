@@ -1,4 +1,4 @@
-// Maps the numbered databases of Redis (service/database.h) to keyspaces, and creates the keyspace
+// Maps the numbered databases of Redis (service/cluster.h) to keyspaces, and creates the keyspace
 // of a database at its first write.
 //
 // A client that has selected a database holds an alias in place of a keyspace id, because the

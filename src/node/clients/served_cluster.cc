@@ -3,7 +3,6 @@
 #include "base/version.h"
 #include "commands/words.h"
 #include "partition/state/spans.h"
-#include "service/database.h"
 
 namespace distkv::node {
 

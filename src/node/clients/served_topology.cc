@@ -8,7 +8,6 @@
 #include "model/slot.h"
 #include "node/clients/served_cluster.h"
 #include "orphans/list.h"
-#include "service/database.h"
 #include "world/scope.h"
 #include "world/stream.h"
 

@@ -6,7 +6,6 @@
 #include "commands/words.h"
 #include "http/caller.h"
 #include "node/views/views.h"
-#include "service/database.h"
 #include "world/scope.h"
 
 namespace distkv::node {

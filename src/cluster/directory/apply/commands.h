@@ -75,7 +75,7 @@ inline Result<Answer> run(Editor& /*state*/, const Rehearse& /*command*/) {
     return Answer{};
 }
 
-// Each backup notes its time in the shared settings (service/last_backup.h). Unlike a user or a
+// Each backup notes its time in the shared settings (service/copies.h). Unlike a user or a
 // library, such a note is safe to forget: status then shows an earlier backup until the next one.
 
 inline bool only_notes_backups(const ChangeSettings& command) {

@@ -171,12 +171,7 @@ Result<void> write_anew(Workspace& keys, ByteView name) {
     const auto expires_ms = key.header.expires_ms;
     TRY(keys.merge(key, crdt::clear_key(key.core, keys.next_writer())));
     TRY(replace_value(keys, name, value));
-    if (expires_ms) {
-        const model::Lifetime until{model::Lifetime::Kind::kUntil,
-                                    static_cast<std::int64_t>(*expires_ms)};
-        static_cast<void>(TRY(keys.act(name, model::Expire{.lifetime = until})));
-    }
-    return {};
+    return expire_at(keys, name, expires_ms);
 }
 
 // CONFLICTS RESTORE key id [FORCE]. It is a new write, which travels like any other.

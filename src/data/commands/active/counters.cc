@@ -103,16 +103,8 @@ Result<void> bcounter_rights(Invocation& call) {
     for (const auto& [origin, row] : books.rows) {
         sold += row.spent;
     }
-    const std::pair<ByteView, std::int64_t> facts[] = {{"value", books.value()},
-                                                       {"here", books.rights(books.self)},
-                                                       {"alone", own.slice - own.used()},
-                                                       {"sold", sold},
-                                                       {"frozen", books.frozen()}};
-    call.out.map(std::size(facts));
-    for (const auto& [name, number] : facts) {
-        call.out.bulk(name);
-        call.out.integer(number);
-    }
+    say_map(call.out, "value", books.value(), "here", books.rights(books.self), "alone",
+            own.slice - own.used(), "sold", sold, "frozen", books.frozen());
     return {};
 }
 

@@ -130,13 +130,6 @@ Bytes big_endian(Word word) {
     return {bytes.data(), bytes.size()};
 }
 
-double score_of_prefix(ByteView sort_key) {
-    std::uint64_t word = 0;
-    std::memcpy(&word, sort_key.data(), std::min(sizeof word, sort_key.size()));
-    word = std::byteswap(word);
-    return std::bit_cast<double>((word & kSignBit) != 0 ? word ^ kSignBit : ~word);
-}
-
 bool is_hashed(Type type) {
     return type == Type::kMap || type == Type::kAddWinsSet;
 }
@@ -177,6 +170,13 @@ std::uint32_t hash_of_element(ByteView element) {
 Bytes score_prefix(double score) {
     const auto word = std::bit_cast<std::uint64_t>(score + 0.0);
     return big_endian((word & kSignBit) != 0 ? ~word : word | kSignBit);
+}
+
+double score_of_prefix(ByteView sort_key) {
+    std::uint64_t word = 0;
+    std::memcpy(&word, sort_key.data(), std::min(sizeof word, sort_key.size()));
+    word = std::byteswap(word);
+    return std::bit_cast<double>((word & kSignBit) != 0 ? word ^ kSignBit : ~word);
 }
 
 Bytes expiry_prefix(std::uint64_t ms) {
@@ -647,6 +647,23 @@ Result<std::vector<Bytes>> pick(Invocation& call, crdt::Type type, std::int64_t 
 Result<void> say_one_pick(Invocation& call, crdt::Type type) {
     const std::vector<Bytes> picked = TRY(pick(call, type, 1));
     return say_bulk_or_null(call.out, picked.empty() ? model::MaybeBytes() : picked.front());
+}
+
+void sort_if_integers(Members& members) {
+    if (members.size() > kSmallElementsMax) {
+        return;
+    }
+    std::vector<std::int64_t> numbers;
+    for (const Bytes& member : members) {
+        const std::optional<std::int64_t> number = crdt::parse_integer(member);
+        if (!number) {
+            return;
+        }
+        numbers.push_back(*number);
+    }
+    std::ranges::sort(numbers);
+    std::ranges::transform(numbers, members.begin(),
+                           [](auto each) { return std::to_string(each); });
 }
 
 }  // namespace distkv::commands

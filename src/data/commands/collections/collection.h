@@ -26,6 +26,7 @@ Bytes hash_prefix(std::uint32_t hash);
 std::uint32_t hash_of_element(ByteView element);
 // Eight bytes that sort as the scores do.
 Bytes score_prefix(double score);
+double score_of_prefix(ByteView sort_key);
 Bytes expiry_prefix(std::uint64_t ms);
 ByteView element_of(crdt::Type type, ByteView sort_key);
 
@@ -146,5 +147,9 @@ Result<std::vector<Bytes>> pick(Invocation& call, crdt::Type type, std::int64_t 
 
 // Answers one element of the command's key, or null.
 Result<void> say_one_pick(Invocation& call, crdt::Type type);
+
+using Members = std::vector<Bytes>;
+// Sorts the members of a set by value if they are few and all are integers, as Redis answers them.
+void sort_if_integers(Members& members);
 
 }  // namespace distkv::commands

@@ -4,7 +4,6 @@
 #include "commands/collections/collection.h"
 #include "commands/families.h"
 #include "commands/scan.h"
-#include "commands/strings/real.h"
 
 namespace distkv::commands {
 

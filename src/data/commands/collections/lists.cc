@@ -85,9 +85,7 @@ template <End kEnd>
 Result<void> blocking_pop(Invocation& call) {
     const Popped popped = TRY(kList.pop_or_wait(call, kEnd));
     if (!popped.items.empty()) {
-        call.out.array(2);
-        call.out.bulk(popped.key);
-        call.out.bulk(popped.items[0].value);
+        say_array(call.out, popped.key, popped.items[0].value);
     }
     return {};
 }

@@ -127,8 +127,7 @@ Result<bool> passes_fence(Workspace& keys, ByteView lock, ByteView token) {
 
 Result<void> say_expiry_of(Invocation& call, ByteView hidden_key) {
     const model::OpReply left = TRY(call.keys.act(hidden_key, model::GetTimeLeft{}));
-    call.out.bulk("expires_in_ms");
-    call.out.integer(std::get<std::int64_t>(left.answer));
+    say_values(call.out, "expires_in_ms", std::get<std::int64_t>(left.answer));
     return {};
 }
 

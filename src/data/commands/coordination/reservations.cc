@@ -16,15 +16,6 @@ constexpr std::uint64_t kHoldSecondsMax = std::uint64_t{30} * 24 * 3600;
 constexpr std::size_t kReservationIdBytesMax = 256;
 constexpr std::uint64_t kFailuresShown = 100;
 
-using Figures = std::initializer_list<std::pair<ByteView, std::uint64_t>>;
-
-void say_figures(wire::RespWriter& out, Figures figures) {
-    for (const auto& [name, value] : figures) {
-        out.bulk(name);
-        out.integer(static_cast<std::int64_t>(value));
-    }
-}
-
 ByteView name_of(Reservation::State state) {
     constexpr ByteView kStates[] = {"held", "committed", "cancelled", "expired"};
     return kStates[std::to_underlying(state)];
@@ -147,12 +138,8 @@ Result<void> end_reservation(Invocation& call) {
 // Begins a map, to which the caller adds `more` pairs.
 void say_stock(Invocation& call, const Stock::Totals& totals, std::size_t more) {
     call.out.map(6 + more);
-    say_values(call.out, "name", call.words[2]);
-    say_figures(call.out, {{"total", totals.total},
-                           {"free", totals.free},
-                           {"held", totals.held},
-                           {"sold", totals.sold},
-                           {"failures", totals.failures}});
+    say_values(call.out, "name", call.words[2], "total", totals.total, "free", totals.free, "held",
+               totals.held, "sold", totals.sold, "failures", totals.failures);
 }
 
 Result<void> reservation_show(Invocation& call) {
@@ -172,13 +159,9 @@ Result<void> reservation_show(Invocation& call) {
         return {};
     }
     const bool is_held = found->state == Reservation::State::kHeld;
-    call.out.map(5);
-    say_values(call.out, "name", call.words[2]);
-    say_values(call.out, "id", id);
-    say_figures(call.out, {{"units", found->units}});
-    say_values(call.out, "state", name_of(found->state));
-    say_figures(call.out,
-                {{"expires_in_ms", is_held ? found->ends_ms - stock.totals().as_of_ms : 0}});
+    say_map(call.out, "name", call.words[2], "id", id, "units", found->units, "state",
+            name_of(found->state), "expires_in_ms",
+            is_held ? found->ends_ms - stock.totals().as_of_ms : 0);
     return {};
 }
 
@@ -186,10 +169,8 @@ Result<void> reservation_audit(Invocation& call) {
     Stock stock = TRY(existing_stock(call, call.words[2]));
     const Stock::Recount counted = TRY(stock.recount());
     say_stock(call, stock.totals(), 4);
-    say_figures(call.out, {{"reservations", counted.reservations},
-                           {"counted_held", counted.held},
-                           {"counted_sold", counted.sold}});
-    call.out.bulk("ok");
+    say_values(call.out, "reservations", counted.reservations, "counted_held", counted.held,
+               "counted_sold", counted.sold, "ok");
     call.out.boolean(counted.agrees);
     return {};
 }
@@ -200,10 +181,8 @@ Result<void> reservation_failures(Invocation& call) {
     const std::vector<FailedAttempt> failures = TRY(stock.latest_failures(count));
     call.out.array(failures.size());
     for (const FailedAttempt& each : failures) {
-        call.out.map(5);
-        say_values(call.out, "id", each.id);
-        say_values(call.out, "error", each.error);
-        say_figures(call.out, {{"units", each.units}, {"free", each.free}, {"at_ms", each.at_ms}});
+        say_map(call.out, "id", each.id, "error", each.error, "units", each.units, "free",
+                each.free, "at_ms", each.at_ms);
     }
     return {};
 }

@@ -206,12 +206,7 @@ Bytes sort_key_of_term(ByteView term, bool is_text) {
 
 IndexedKey indexed_key_in(ByteView entry) {
     if (entry.starts_with(kNumberTerm)) {
-        std::uint64_t word = 0;
-        for (const char byte : entry.substr(1, 8)) {
-            word = word << 8U | static_cast<unsigned char>(byte);
-        }
-        word = word >> 63U != 0 ? word << 1U >> 1U : ~word;
-        return {Bytes(entry.substr(9)), fmt::format("{}", std::bit_cast<double>(word))};
+        return {Bytes(entry.substr(9)), fmt::format("{}", score_of_prefix(entry.substr(1)))};
     }
     IndexedKey found;
     std::size_t at = 1;

@@ -81,8 +81,7 @@ Result<void> dbsize_in_request(Invocation& call) {
 // A partition knows nothing of nodes, nor the number of its database.
 Result<void> info_in_request(Invocation& call) {
     const auto names = [&call](ByteView section) {
-        return std::ranges::any_of(call.words.subspan(1),
-                                   [section](ByteView word) { return says(word, section); });
+        return has_word(call.words.subspan(1), section);
     };
     const bool wants_all =
         call.words.size() == 1 || names("DEFAULT") || names("ALL") || names("EVERYTHING");

@@ -14,24 +14,15 @@ using namespace flag;
 namespace {
 
 Result<Expire::When> when_of(Words options) {
-    bool has_none = false;
-    bool has_one = false;
-    bool greater = false;
-    bool less = false;
     for (const ByteView option : options) {
-        if (says(option, "NX")) {
-            has_none = true;
-        } else if (says(option, "XX")) {
-            has_one = true;
-        } else if (says(option, "GT")) {
-            greater = true;
-        } else if (says(option, "LT")) {
-            less = true;
-        } else {
-            return fail(Errc::kInvalid,
-                        "ERR Unsupported option " + std::string(option.substr(0, 128)));
+        if (!is_among(upper_case(option), "NX XX GT LT")) {
+            return refuse("ERR Unsupported option {}", option.substr(0, 128));
         }
     }
+    const bool has_none = has_word(options, "NX");
+    const bool has_one = has_word(options, "XX");
+    const bool greater = has_word(options, "GT");
+    const bool less = has_word(options, "LT");
     if (has_none && (has_one || greater || less)) {
         return refuse("ERR NX and XX, GT or LT options at the same time are not compatible");
     }
@@ -50,15 +41,11 @@ Result<Expire::When> when_of(Words options) {
     return has_none ? Expire::When::kHasNone : Expire::When::kAlways;
 }
 
-Result<void> expire_as(Words words, Lifetime::Kind kind, Unit unit, Plan& plan) {
-    const Expire::When when = TRY(when_of(words.subspan(3)));
-    const Lifetime lasts = TRY(lifetime(kind, unit, words[2], lower_case(words[0])));
-    return one(words, Expire{.lifetime = lasts, .when = when}, say::number, plan);
-}
-
 template <Lifetime::Kind kKind, Unit kUnit>
 Result<void> expire(Words words, Plan& plan) {
-    return expire_as(words, kKind, kUnit, plan);
+    const Expire::When when = TRY(when_of(words.subspan(3)));
+    const Lifetime lasts = TRY(lifetime(kKind, kUnit, words[2], lower_case(words[0])));
+    return one(words, Expire{.lifetime = lasts, .when = when}, say::number, plan);
 }
 
 using enum Lifetime::Kind;

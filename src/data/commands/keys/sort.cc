@@ -5,7 +5,6 @@
 #include "commands/keys/whole_value.h"
 #include "commands/replies.h"
 #include "commands/step.h"
-#include "commands/strings/real.h"
 #include "commands/words.h"
 
 namespace distkv::commands {

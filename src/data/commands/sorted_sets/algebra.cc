@@ -92,8 +92,8 @@ Result<void> read_words(Invocation& call, AlgebraQuery& query) {
     const RespArguments words = call.words.subspan(query.outcome == Outcome::kStored ? 2 : 1);
     const std::int64_t keys = TRY(integer_in(words[0]));
     if (keys < 1) {
-        return refuse("ERR at least 1 input key is needed for '" + lower_case(call.words[0]) +
-                      "' command");
+        return refuse("ERR at least 1 input key is needed for '{}' command",
+                      lower_case(call.words[0]));
     }
     if (keys >= std::ssize(words)) {
         return refuse(kSyntaxError);

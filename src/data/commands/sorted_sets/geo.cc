@@ -5,7 +5,6 @@
 #include "commands/families.h"
 #include "commands/sorted_sets/geohash.h"
 #include "commands/sorted_sets/scores.h"
-#include "commands/strings/real.h"
 
 namespace distkv::commands {
 
@@ -269,12 +268,11 @@ Result<void> check(const GeoSearch& search, ByteView command) {
                       " is not compatible with WITHDIST, WITHHASH and WITHCOORD options");
     }
     if (!is_old && search.center_option.empty()) {
-        return refuse("ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for " +
-                      Bytes(command));
+        return refuse("ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for {}",
+                      command);
     }
     if (!is_old && search.shape_option.empty()) {
-        return refuse("ERR exactly one of BYRADIUS and BYBOX can be specified for " +
-                      Bytes(command));
+        return refuse("ERR exactly one of BYRADIUS and BYBOX can be specified for {}", command);
     }
     if (search.takes_any && search.count == 0) {
         return refuse("ERR the ANY argument requires COUNT argument");

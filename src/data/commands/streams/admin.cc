@@ -11,11 +11,6 @@ using namespace flag;
 
 namespace {
 
-std::unexpected<Error> wrong_words(RespArguments words, const std::string& command) {
-    return refuse("ERR unknown subcommand or wrong number of arguments for " + in_quotes(words[1]) +
-                  ". Try " + command + " HELP.");
-}
-
 // ---- XGROUP
 
 struct GroupOptions {
@@ -35,7 +30,7 @@ Result<GroupOptions> group_options_in(RespArguments words) {
             }
             options.entries_read = read < 0 ? std::nullopt : std::optional<std::uint64_t>(read);
         } else {
-            return wrong_words(words, "XGROUP");
+            return wrong_subcommand_words(words);
         }
     }
     return options;
@@ -64,7 +59,7 @@ Result<void> xgroup_create(Invocation& call) {
     const GroupOptions options = TRY(group_options_in(call.words));
     XStream stream = TRY(open_for_xgroup(call, options.makes_stream));
     if (call.words.size() > 8) {
-        return wrong_words(call.words, "XGROUP");
+        return wrong_subcommand_words(call.words);
     }
     const ByteView word = call.words[4];
     const EntryId id = word == "$" ? TRY(stream.facts()).last_id : TRY(id_in(word));
@@ -87,7 +82,7 @@ Result<void> xgroup_setid(Invocation& call) {
     XStream stream = TRY(open_for_xgroup(call));
     StreamGroup group = TRY(named_group(call, stream));
     if (call.words.size() > 7) {
-        return wrong_words(call.words, "XGROUP");
+        return wrong_subcommand_words(call.words);
     }
     const ByteView word = call.words[4];
     const EntryId id = word == "$" ? TRY(stream.facts()).last_id : TRY(id_or_extreme_in(word));
@@ -178,8 +173,7 @@ Result<void> xinfo_consumers(Invocation& call) {
 Result<void> say_pending(RespWriter& out, StreamGroup& group, Ranks ranks, std::uint64_t most,
                          bool with_consumers) {
     const std::vector<PendingEntry> pending = TRY(group.read(ranks.first(most)));
-    say_values(out, "pel-count", ranks.count);
-    out.bulk("pending");
+    say_values(out, "pel-count", ranks.count, "pending");
     out.array(pending.size());
     for (const PendingEntry& each : pending) {
         out.array(with_consumers ? 4 : 3);
@@ -187,8 +181,7 @@ Result<void> say_pending(RespWriter& out, StreamGroup& group, Ranks ranks, std::
         if (with_consumers) {
             out.bulk(each.consumer);
         }
-        out.integer(static_cast<std::int64_t>(each.delivered_ms));
-        out.integer(static_cast<std::int64_t>(each.deliveries));
+        say_values(out, each.delivered_ms, each.deliveries);
     }
     return {};
 }
@@ -238,7 +231,7 @@ Result<void> xinfo_stream(Invocation& call) {
     const RespArguments rest = call.words.subspan(3);
     const bool has_count = rest.size() == 3 && says(rest[1], "COUNT");
     if (!rest.empty() && (!says(rest[0], "FULL") || (rest.size() > 1 && !has_count))) {
-        return wrong_words(call.words, "XINFO");
+        return wrong_subcommand_words(call.words);
     }
     const std::int64_t count = has_count ? TRY(integer_in(rest[2])) : kListed;
     const StreamHistory history = TRY(StreamHistory::of(stream));

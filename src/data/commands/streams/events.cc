@@ -158,14 +158,12 @@ Result<void> eread(Invocation& call) {
     for (const StreamEntry& entry : entries) {
         const StoredEvent event = TRY(event_in(entry));
         call.out.map(1 + (event.fields.size() / 2));
-        call.out.bulk("version");
-        call.out.integer(static_cast<std::int64_t>(event.version));
+        say_values(call.out, "version", event.version);
         for (const ByteView word : event.fields) {
             call.out.bulk(word);
         }
     }
-    call.out.bulk("version");
-    call.out.integer(static_cast<std::int64_t>(events.version()));
+    say_values(call.out, "version", events.version());
     return {};
 }
 

@@ -33,17 +33,6 @@ Result<EntryId> end_in(ByteView word) {
     return is_left_out ? id.previous() : id;
 }
 
-Result<Wait> wait_of_ms(ByteView word) {
-    const Result<std::int64_t> ms = integer_in(word);
-    if (!ms) {
-        return refuse("ERR timeout is not an integer or out of range");
-    }
-    if (*ms < 0) {
-        return refuse("ERR timeout is negative");
-    }
-    return Wait{.timeout_ms = static_cast<std::uint64_t>(*ms)};
-}
-
 Result<void> check_is_of_group(RespArguments words, const std::string& option) {
     if (!says(words[0], "XREADGROUP")) {
         return refuse("ERR The " + option +

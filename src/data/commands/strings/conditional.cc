@@ -1,6 +1,8 @@
-// Commands that delete a string by its value, and that set several strings under one condition.
+// Commands that delete a key by its value or its age, and that set several strings under one
+// condition.
 #include <xxhash.h>
 
+#include "commands/evaluate.h"
 #include "commands/families.h"
 #include "commands/keys/lifetime.h"
 #include "commands/keys/whole_value.h"
@@ -73,6 +75,27 @@ Result<void> delex(Invocation& call) {
 
 Result<void> delifeq(Invocation& call) {
     return delete_key_if(call, TRY(string_of(call.keys, call.words[1])) == call.words[2]);
+}
+
+// ---- DELMATCH
+//
+// These are the two internal commands that DELMATCH sends to partitions, each as "NAME key start".
+// Only the partition can compare a key's last write with the start of the deletion, and delete the
+// key before another write comes. Both commands need feature level 2, and answer 0 or 1.
+
+// A write to any element raises the version of its collection.
+Result<void> run_remove_unless_newer(Invocation& call) {
+    const Hlc start = TRY(time::parse_hlc(call.words[2]));
+    const Hlc written = version_of(TRY(call.keys.open(call.words[1]))->core, call.keys.now()).hlc;
+    return delete_key_if(call, written <= start || MUTANT(commands_delmatch_takes_newer));
+}
+
+// Answers whether the leader's clock has passed the start. It changes nothing, but runs as a write
+// in order to get a stamp. Its key only selects the partition, so its row has kHidden: a child
+// keyspace would otherwise refuse a key without its prefix.
+Result<void> run_stamps_above(Invocation& call) {
+    call.out.integer(call.keys.writer().dot.hlc > TRY(time::parse_hlc(call.words[2])) ? 1 : 0);
+    return {};
 }
 
 // ---- MSETNX, MSETEX
@@ -150,6 +173,10 @@ constinit const Family kConditionalCommands = {
      "Deletes a key if its value or its digest meets a condition.", delex},
     {"delifeq", 3, kWrite | kFast, kOneKey, "string", "9.0.0",
      "Deletes a string if it has the given value, as in Valkey.", delifeq},
+    {"delmatch.clock", 3, kWrite | kNoScript | kInternal | kHidden, kOneKey, "generic", "-",
+     "Tells whether new writes come after a timestamp.", run_stamps_above},
+    {"delmatch.key", 3, kWrite | kNoScript | kInternal, kOneKey, "generic", "-",
+     "Deletes a key unless it was written after a timestamp.", run_remove_unless_newer},
     {"digest", 2, kReadonly | kFast, kOneKey, "string", "8.4.0",
      "Returns the XXH3 hash of a string.", say_digest},
     {"msetex", -4, kWrite | kDenyOom, {.step = 2, .find = pairs_of_msetex}, "string", "8.4.0",

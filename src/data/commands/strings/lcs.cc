@@ -101,8 +101,7 @@ void say_places(Common common, const LcsOptions& options, wire::RespWriter& out)
             out.integer(match.length);
         }
     }
-    out.bulk("len");
-    out.integer(std::ssize(common.text));
+    say_values(out, "len", common.text.size());
 }
 
 Result<Bytes> text_of(Workspace& keys, ByteView key) {

@@ -135,8 +135,10 @@ struct SetOptions {
     }
 };
 
-Result<void> set_for(Words words, Unit unit, ByteView command, Plan& plan) {
-    const Lifetime lasts = TRY(positive_lifetime(Lifetime::Kind::kFor, unit, words[2], command));
+template <Unit kUnit>
+Result<void> setex(Words words, Plan& plan) {
+    const Lifetime lasts =
+        TRY(positive_lifetime(Lifetime::Kind::kFor, kUnit, words[2], lower_case(words[0])));
     return one(words, Set{.value = Bytes(words[3]), .lifetime = lasts}, say::ok, plan);
 }
 
@@ -169,14 +171,6 @@ Result<void> set(Words words, Plan& plan) {
 Result<void> setnx(Words words, Plan& plan) {
     return one(words, Set{.value = Bytes(words[2]), .when = Set::When::kAbsent}, say::one_if_done,
                plan);
-}
-
-Result<void> setex(Words words, Plan& plan) {
-    return set_for(words, Unit::kSeconds, "setex", plan);
-}
-
-Result<void> psetex(Words words, Plan& plan) {
-    return set_for(words, Unit::kMillis, "psetex", plan);
 }
 
 Result<void> getset(Words words, Plan& plan) {
@@ -238,11 +232,11 @@ constinit const Family kStringCommands = {
     {"mset", -3, kWrite | kDenyOom, kPairs, "string", "1.0.1",
      "Sets several strings; with atomic=partition, each partition by itself.", mset},
     {"psetex", 4, kWrite | kDenyOom, kOneKey, "string", "2.6.0",
-     "Sets a string and its time to live in milliseconds.", psetex},
+     "Sets a string and its time to live in milliseconds.", setex<Unit::kMillis>},
     {"set", -3, kWrite | kDenyOom, kOneKey, "string", "1.0.0",
      "Sets a string.", set},
     {"setex", 4, kWrite | kDenyOom, kOneKey, "string", "2.0.0",
-     "Sets a string and its time to live in seconds.", setex},
+     "Sets a string and its time to live in seconds.", setex<Unit::kSeconds>},
     {"setnx", 3, kWrite | kDenyOom | kFast, kOneKey, "string", "1.0.0",
      "Sets a string if its key does not exist.", setnx},
     {"setrange", 4, kWrite | kDenyOom, kOneKey, "string", "2.2.0",

@@ -3,7 +3,7 @@
 #include <cmath>
 
 #include "commands/step.h"
-#include "commands/strings/real.h"
+#include "commands/words.h"
 #include "crdt/elements.h"
 #include "crdt/types/string.h"
 
@@ -148,7 +148,7 @@ StepResult write(const model::Increment& action, const KeyView& key_view,
         return Step{.answer = error(kWrongType)};
     }
     if (key_view.type == crdt::Type::kHyperLogLog) {
-        return Step{.answer = error("ERR value is not an integer or out of range")};
+        return Step{.answer = error(kNotAnInteger)};
     }
     // Siblings that remain from the time when the keyspace was active.
     if (key_view.has_siblings && writer.may_set_sum()) {

@@ -10,7 +10,6 @@
 #include "directory/spread.h"
 #include "lua/interpreter.h"
 #include "orphans/list.h"
-#include "service/database.h"
 
 namespace distkv::admin {
 

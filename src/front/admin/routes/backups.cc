@@ -9,7 +9,7 @@
 #include "directory/pins.h"
 #include "directory/splits.h"
 #include "http/caller.h"
-#include "service/last_backup.h"
+#include "service/copies.h"
 
 namespace distkv::admin {
 

@@ -4,7 +4,7 @@
 #include "admin/api/cluster.h"
 #include "directory/contents.h"
 #include "orphans/list.h"
-#include "service/last_backup.h"
+#include "service/copies.h"
 
 namespace distkv::admin {
 

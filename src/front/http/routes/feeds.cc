@@ -159,11 +159,7 @@ HttpReply feed_failure(const Feed& feed, const Error& error) {
     if (!model::is_lost_in_failover(error)) {
         return http_problem(error, false);
     }
-    HttpReply reply = http_problem(Problem::kLostInFailover, error.detail);
-    Json::Object members = *wire::parse_json(reply.body)->members();
-    members.emplace_back("cursor", feed.cursor().text());
-    reply.body = Json(std::move(members)).line() + '\n';
-    return reply;
+    return http_problem(Problem::kLostInFailover, error.detail, {{"cursor", feed.cursor().text()}});
 }
 
 Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& turn,

@@ -1,3 +1,5 @@
+#include <ranges>
+
 #include "http/problem.h"
 #include "http/routes/routes.h"
 #include "wire/json.h"
@@ -41,11 +43,8 @@ HttpReply explain(const HttpTurn& turn) {
     const auto kinds = problem_kinds();
     const auto kind = std::ranges::find(kinds, turn.target.segments[2], &ProblemKind::name);
     if (kind == kinds.end()) {
-        Bytes names;
-        for (const ProblemKind& each : kinds) {
-            names += names.empty() ? "" : ", ";
-            names += each.name;
-        }
+        const auto names = kinds | std::views::transform(&ProblemKind::name) |
+                           std::views::join_with(ByteView(", ")) | std::ranges::to<Bytes>();
         return http_problem(Problem::kNoSuchPath, "The kinds of problem are: " + names);
     }
     return http_text(Bytes(kind->title) + ".\n" + Bytes(kind->advice) + '\n');

@@ -8,7 +8,6 @@
 #include "http/guards.h"
 #include "http/problem.h"
 #include "http/routes/routes.h"
-#include "service/database.h"
 #include "wire/json.h"
 
 namespace distkv::http {
@@ -81,9 +80,7 @@ Json shown(const std::vector<std::string>& regions) {
 }
 
 Json millis(Duration span) {
-    return static_cast<double>(
-               std::chrono::duration_cast<std::chrono::microseconds>(span).count()) /
-           1000;
+    return static_cast<double>(span / 1us) / 1000;
 }
 
 std::string keyspace_asked_in(const HttpTurn& turn) {
@@ -105,14 +102,11 @@ Result<Write> parse_write(ByteView body) {
     const Json* const value = json->find("value");
     if (key == nullptr || key->text() == nullptr || value == nullptr || value->text() == nullptr ||
         json->members()->size() != 2) {
-        return fail(
-            Errc::kInvalid,
-            std::string("the body must have exactly two members, the strings key and value") +
-                kRight);
+        return fail(Errc::kInvalid,
+                    "the body must have exactly two members, the strings key and value{}", kRight);
     }
     if (key->text()->size() > base::limits::kKeyBytesMax) {
-        return fail(Errc::kInvalid,
-                    "a key has at most " + std::to_string(base::limits::kKeyBytesMax) + " bytes");
+        return fail(Errc::kInvalid, "a key has at most {} bytes", base::limits::kKeyBytesMax);
     }
     return Write{*key->text(), *value->text()};
 }
@@ -130,20 +124,12 @@ Json source_of(const model::Explanation& how, bool is_far) {
     return source;
 }
 
-// A missing key is also answered with the region and the age, for programs that look for them.
-HttpReply no_such_key_with(const Json::Object& facts) {
-    HttpReply reply = http_problem(Problem::kNoSuchKey, {});
-    Json::Object members = *wire::parse_json(reply.body)->members();
-    members.insert(members.end(), facts.begin(), facts.end());
-    reply.body = Json(std::move(members)).line() + '\n';
-    return reply;
-}
-
 HttpReply say_value_with(const Reply& found, Json::Object facts) {
     CHECK(found.answers.size() == 2);
     const auto info = std::get<model::KeyInfo>(found.answers[0].answer);
     if (info.type == 0) {
-        return no_such_key_with(facts);
+        // Programs may look for the region and the age of a missing key too.
+        return http_problem(Problem::kNoSuchKey, {}, facts);
     }
     const auto* value = std::get_if<model::MaybeBytes>(&found.answers[1].answer);
     if (value == nullptr) {

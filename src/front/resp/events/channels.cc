@@ -2,7 +2,6 @@
 
 #include "resp/command.h"
 #include "resp/command_table.h"
-#include "service/database.h"
 #include "wire/resp/resp_writer.h"
 
 namespace distkv::resp {

@@ -1,10 +1,11 @@
 // ACL and its subcommands. Users belong to the whole cluster; the log belongs to this node.
 
+#include <ranges>
+
 #include "base/digits.h"
 #include "commands/gate.h"
 #include "resp/handlers/handlers.h"
 #include "resp/rights.h"
-#include "service/database.h"
 
 namespace distkv::resp::answer {
 
@@ -21,11 +22,7 @@ void say_grant(wire::RespWriter& out, const access::Grant& grant) {
 }
 
 std::string with_blanks(const std::vector<std::string>& words) {
-    std::string line;
-    for (const std::string& word : words) {
-        line.append(line.empty() ? "" : " ").append(word);
-    }
-    return line;
+    return std::ranges::to<std::string>(std::views::join_with(words, ' '));
 }
 
 // Rules may also name Redis commands that DistKV lacks, so that an existing ACL can be copied.

@@ -47,15 +47,16 @@ Task<Result<void>> subscribe(Turn& turn) {
     std::size_t bytes = turn.client.subscribed.bytes;
     for (const ByteView name : turn.words.subspan(1)) {
         if (kind == Kind::kPattern && name.size() > kSubscribedPatternBytesMax) {
-            co_return refuse("ERR the pattern is too long; that of a subscription has at most " +
-                             std::to_string(kSubscribedPatternBytesMax) + " bytes");
+            co_return refuse(
+                "ERR the pattern is too long; that of a subscription has at most {} bytes",
+                kSubscribedPatternBytesMax);
         }
         bytes += Subscriptions::kBytesOfEach + name.size();
         if (name.size() > base::limits::kKeyBytesMax || bytes > kSubscribedBytesMax) {
             co_return refuse(
                 "ERR subscription too large; a channel name has the size limit of a key, and a "
-                "connection's subscriptions may take " +
-                std::to_string(kSubscribedBytesMax) + " bytes in total");
+                "connection's subscriptions may take {} bytes in total",
+                kSubscribedBytesMax);
         }
     }
     // SUBSCRIBE sends no request to a partition, so only this check notices a dropped keyspace.
@@ -101,8 +102,7 @@ void unsubscribe(Turn& turn) {
 Result<void> pubsub_channels(Turn& turn) {
     const Kind kind = kind_of_subscription(turn.command);
     if (turn.words.size() > 3) {
-        return refuse("ERR unknown subcommand or wrong number of arguments for " +
-                      in_quotes(turn.words[1]) + ". Try PUBSUB HELP.");
+        return wrong_subcommand_words(turn.words);
     }
     const auto pattern = TRY(base::Glob::parse(turn.words.size() == 2 ? "*" : turn.words[2]));
     std::vector<ByteView> found;

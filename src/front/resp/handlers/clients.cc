@@ -4,7 +4,6 @@
 
 #include "resp/handlers/handlers.h"
 #include "resp/session.h"
-#include "service/database.h"
 
 namespace distkv::resp::answer {
 namespace {
@@ -62,8 +61,7 @@ struct Filter {
 };
 
 Result<std::string> type_in(ByteView word) {
-    constexpr ByteView kTypes[] = {"NORMAL", "PUBSUB", "MASTER", "REPLICA", "SLAVE"};
-    if (std::ranges::none_of(kTypes, [word](ByteView type) { return says(word, type); })) {
+    if (!is_among(upper_case(word), "NORMAL PUBSUB MASTER REPLICA SLAVE")) {
         return refuse("ERR Unknown client type " + in_quotes(word));
     }
     return lower_case(word);
@@ -165,8 +163,7 @@ void client_pause(Turn& turn) {
     const auto ms = integer_in(turn.words[2]);
     const ByteView mode = turn.words.size() > 3 ? turn.words[3] : "ALL";
     if (turn.words.size() > 4) {
-        turn.out.error("ERR unknown subcommand or wrong number of arguments for " +
-                       in_quotes(turn.words[1]) + ". Try CLIENT HELP.");
+        turn.out.error(wrong_subcommand_words(turn.words).error().detail);
     } else if (!says(mode, "ALL") && !says(mode, "WRITE")) {
         turn.out.error("ERR CLIENT PAUSE mode must be WRITE or ALL");
     } else if (!ms || *ms > kPauseMsMax) {

@@ -1,5 +1,7 @@
 // COMMAND: what clients are told about the commands.
 
+#include <ranges>
+
 #include "resp/command_table.h"
 #include "resp/handlers/handlers.h"
 
@@ -96,10 +98,8 @@ Result<void> check_few_names(const Turn& turn) {
 
 void command(Turn& turn) {
     turn.out.array(std::ranges::count_if(all_commands(), is_listed));
-    for (const Command& each : all_commands()) {
-        if (is_listed(each)) {
-            write_facts(each, turn.out);
-        }
+    for (const Command& each : all_commands() | std::views::filter(is_listed)) {
+        write_facts(each, turn.out);
     }
 }
 
@@ -108,7 +108,7 @@ void help(Turn& turn) {
     const auto subcommands = command_table().subcommands_of(*command_table().find(turn.words[0]));
     turn.out.array(2 * subcommands.size());
     for (const Command& each : subcommands) {
-        std::string name = commands::upper_case(each.name);
+        std::string name = upper_case(each.name);
         std::ranges::replace(name, '|', ' ');
         turn.out.simple(name);
         turn.out.simple("    " + std::string(each.summary));
@@ -141,10 +141,8 @@ Result<void> command_docs(Turn& turn) {
     TRY(check_few_names(turn));
     std::vector<const Command*> wanted;
     if (turn.words.size() == 2) {
-        for (const Command& each : all_commands()) {
-            if (is_listed(each)) {
-                wanted.push_back(&each);
-            }
+        for (const Command& each : all_commands() | std::views::filter(is_listed)) {
+            wanted.push_back(&each);
         }
     }
     for (const ByteView name : turn.words.subspan(2)) {
@@ -182,10 +180,8 @@ void command_list(Turn& turn) {
         return is_listed(each);
     };
     turn.out.array(std::ranges::count_if(all_commands(), fits));
-    for (const Command& each : all_commands()) {
-        if (fits(each)) {
-            turn.out.bulk(each.name);
-        }
+    for (const Command& each : all_commands() | std::views::filter(fits)) {
+        turn.out.bulk(each.name);
     }
 }
 

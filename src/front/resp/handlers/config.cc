@@ -3,7 +3,6 @@
 
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
-#include "service/database.h"
 
 namespace distkv::resp::answer {
 

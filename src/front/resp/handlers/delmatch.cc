@@ -68,7 +68,7 @@ Result<void> choose_keyspace(const Turn& turn, Deletion& asked, model::Context& 
     return {};
 }
 
-// Makes a call of one of the internal commands in commands/keys/older.cc.
+// Makes a call of one of the internal commands in commands/strings/conditional.cc.
 model::Op step_of(ByteView row, ByteView key, Hlc start) {
     const std::string text = to_string(start);
     const ByteView words[] = {row, key, text};

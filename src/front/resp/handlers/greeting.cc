@@ -3,7 +3,6 @@
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
 #include "resp/rights.h"
-#include "service/database.h"
 
 namespace distkv::resp::answer {
 
@@ -88,11 +87,9 @@ Result<Hello> hello_in(wire::RespArguments words, RespVersion now) {
 
 // A node advertises only one endpoint, so the four endpoint types all mean the same.
 Result<Notices> notices_in(wire::RespArguments words) {
-    constexpr ByteView kTypes[] = {"INTERNAL-IP", "INTERNAL-FQDN", "EXTERNAL-IP", "EXTERNAL-FQDN",
-                                   "NONE"};
-    const bool has_type =
-        words.size() == 5 && says(words[3], "MOVING-ENDPOINT-TYPE") &&
-        std::ranges::any_of(kTypes, [&](ByteView type) { return says(words[4], type); });
+    constexpr ByteView kTypes = "INTERNAL-IP INTERNAL-FQDN EXTERNAL-IP EXTERNAL-FQDN NONE";
+    const bool has_type = words.size() == 5 && says(words[3], "MOVING-ENDPOINT-TYPE") &&
+                          is_among(upper_case(words[4]), kTypes);
     if (words.size() == 3 || has_type) {
         if (says(words[2], "OFF")) {
             return Notices::kOff;

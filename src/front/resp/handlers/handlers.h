@@ -82,19 +82,15 @@ void script_kill(Turn& turn);
 // sagas.cc
 Task<void> saga_run(Turn& turn);
 Task<void> saga_abandon(Turn& turn);
-
-// conflicts.cc
-Task<Result<void>> conflicts_list(Turn& turn);
 Result<void> saga_show(const Turn& turn, Plan& plan);
 
 // event_state.cc
 Task<Result<void>> estate(Turn& turn);
 
-// feed.cc
+// history.cc
 Task<void> feed(Turn& turn);
-
-// trace.cc
 Task<Result<void>> trace(Turn& turn);
+Task<Result<void>> conflicts_list(Turn& turn);
 
 // views.cc
 Task<Result<void>> index(Turn& turn);

@@ -9,7 +9,6 @@
 #include "resp/handlers/handlers.h"
 #include "resp/service.h"
 #include "resp/session.h"
-#include "service/database.h"
 
 namespace distkv::resp {
 
@@ -364,10 +363,8 @@ constexpr Section kSections[] = {{"Server", server},
 bool is_wanted(const Turn& turn, ByteView section) {
     const bool is_default = section != "Commandstats" && section != "Latencystats";
     const auto words = turn.words.subspan(1);
-    return (words.empty() && is_default) || std::ranges::any_of(words, [&](ByteView word) {
-               return says(word, section) || says(word, "ALL") || says(word, "EVERYTHING") ||
-                      (is_default && says(word, "DEFAULT"));
-           });
+    return has_word(words, section) || has_word(words, "ALL") || has_word(words, "EVERYTHING") ||
+           (is_default && (words.empty() || has_word(words, "DEFAULT")));
 }
 
 std::optional<std::uint64_t> selected_number(const Connection& client) {

@@ -7,7 +7,6 @@
 #include "resp/answer.h"
 #include "resp/command_table.h"
 #include "resp/handlers/handlers.h"
-#include "service/database.h"
 
 namespace distkv::resp::answer {
 

@@ -23,8 +23,7 @@ struct Inner {
 Result<Inner> plan_inner(Turn& outer, wire::RespArguments words, bool only_reads) {
     const Command& command = *TRY(admit(outer.service, outer.client, words));
     if (!is_planned(command) || (only_reads && (command.flags & flag::kReadonly) == 0)) {
-        return refuse("ERR {} needs a command that {}, not '{}'",
-                      commands::upper_case(outer.command.name),
+        return refuse("ERR {} needs a command that {}, not '{}'", upper_case(outer.command.name),
                       only_reads ? "reads keys, such as GET, MGET or TTL"
                                  : "works on keys, such as GET or SET",
                       command.name);
@@ -141,7 +140,7 @@ Task<Result<void>> explain(Turn& turn) {
     wire::RespWriter unsaid(answer, turn.client.version);
     Turn quiet{turn.service, turn.client, inner.turn.command, words, unsaid};
     co_await answer_plan(quiet, inner.plan, std::move(context));
-    recording.how.subject.command = commands::upper_case(quiet.command.name);
+    recording.how.subject.command = upper_case(quiet.command.name);
     if (unsaid.errors() > 0) {
         recording.error = answer.substr(1, answer.find('\r') - 1);
     }

@@ -50,8 +50,8 @@ Result<wire::RespArguments> take_step_words(wire::RespArguments& rest, bool may_
     }
     const std::int64_t count = rest.size() < 2 ? 0 : integer_in(rest[1]).value_or(0);
     if (count < 1 || std::cmp_greater(count, rest.size() - 2)) {
-        return refuse("ERR {} needs a count, and then so many words; use {}",
-                      commands::upper_case(rest[0]), kSagaSyntax);
+        return refuse("ERR {} needs a count, and then so many words; use {}", upper_case(rest[0]),
+                      kSagaSyntax);
     }
     const wire::RespArguments words = rest.subspan(2, count);
     rest = rest.subspan(2 + count);

@@ -167,11 +167,6 @@ std::string setting_of(ByteView library) {
     return std::string(kLibrarySetting) + std::string(library);
 }
 
-std::unexpected<Error> too_many_words(const Turn& turn) {
-    return refuse("ERR unknown subcommand or wrong number of arguments for " +
-                  in_quotes(turn.words[1]) + ". Try FUNCTION HELP.");
-}
-
 Changes removal_of_all(const model::SharedSettings& settings) {
     Changes changes;
     for (const auto& [name, text] : settings.texts) {
@@ -233,7 +228,7 @@ Result<Changes> decide_delete(Turn& turn) {
 
 Result<Changes> decide_flush(Turn& turn) {
     if (turn.words.size() > 3) {
-        return too_many_words(turn);
+        return wrong_subcommand_words(turn.words);
     }
     if (turn.words.size() == 3 && !says(turn.words[2], "SYNC") && !says(turn.words[2], "ASYNC")) {
         return refuse("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
@@ -258,7 +253,7 @@ Result<std::vector<ByteView>> codes_in_dump(ByteView dump) {
 
 Result<Changes> decide_restore(Turn& turn) {
     if (turn.words.size() > 4) {
-        return too_many_words(turn);
+        return wrong_subcommand_words(turn.words);
     }
     const ByteView policy = turn.words.size() == 4 ? turn.words[3] : "APPEND";
     const bool flushes = says(policy, "FLUSH");

@@ -6,8 +6,7 @@
 #include "consistency/need.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
-#include "service/database.h"
-#include "service/last_backup.h"
+#include "service/copies.h"
 
 namespace distkv::resp::answer {
 
@@ -33,11 +32,7 @@ Task<std::vector<SlowLog::Entry>> newest_slow_commands(Statistics& here, std::in
 // nothing is known about the other replicas, so the count cannot grow. The last word is the
 // timeout.
 Result<std::int64_t> other_synced_replicas(const Turn& turn) {
-    const auto timeout = integer_in(turn.words.back());
-    if (!timeout || *timeout < 0) {
-        return refuse(timeout ? "ERR timeout is negative"
-                              : "ERR timeout is not an integer or out of range");
-    }
+    static_cast<void>(TRY(commands::wait_of_ms(turn.words.back())));
     service::Cluster& cluster = turn.service.cluster();
     const auto first =
         cluster.topology().find_keyspace(service::database_name(0, turn.client.login.user()));
@@ -102,8 +97,7 @@ void save(Turn& turn) {
 // The options have no effect: the node always hands over its groups, and has nothing to save.
 void shutdown(Turn& turn) {
     for (const ByteView word : turn.words.subspan(1)) {
-        if (!says(word, "NOSAVE") && !says(word, "SAVE") && !says(word, "NOW") &&
-            !says(word, "FORCE")) {
+        if (!is_among(upper_case(word), "NOSAVE SAVE NOW FORCE")) {
             turn.out.error(says(word, "ABORT") ? "ERR a shutdown cannot be aborted" : kSyntaxError);
             return;
         }
@@ -132,8 +126,7 @@ Task<void> slowlog_get(Turn& turn) {
     const std::int64_t wanted =
         turn.words.size() == 3 ? integer_in(turn.words[2]).value_or(-2) : 10;
     if (turn.words.size() > 3) {
-        turn.out.error("ERR unknown subcommand or wrong number of arguments for " +
-                       in_quotes(turn.words[1]) + ". Try SLOWLOG HELP.");
+        turn.out.error(wrong_subcommand_words(turn.words).error().detail);
         co_return;
     }
     if (wanted < -1) {

@@ -64,9 +64,10 @@ Result<std::vector<Bytes>> joined(std::vector<Bytes> prefixes, const std::vector
         }
         for (const Bytes& other : prefixes) {
             if (other.starts_with(prefix) || prefix.starts_with(other)) {
-                return refuse("ERR Prefix " + commands::in_quotes(prefix) +
-                              " overlaps with an existing prefix " + commands::in_quotes(other) +
-                              ". Prefixes for a single client must not overlap.");
+                return refuse(
+                    "ERR Prefix {} overlaps with an existing prefix {}. Prefixes for a single "
+                    "client must not overlap.",
+                    in_quotes(prefix), in_quotes(other));
             }
         }
         prefixes.push_back(prefix);

@@ -348,8 +348,7 @@ Result<void> check_in_snapshot(const Command& command, const OpenSnapshot& open)
         return refuse("ABORTED the transaction has failed; send ROLLBACK. " + *open.failure);
     }
     if (!is_planned(command)) {
-        return refuse("ERR {} is not allowed between BEGIN and COMMIT",
-                      commands::upper_case(command.name));
+        return refuse("ERR {} is not allowed between BEGIN and COMMIT", upper_case(command.name));
     }
     if (command.name == "lock") {
         return refuse("ERR LOCK is not allowed between BEGIN and COMMIT; take the lock before");
@@ -410,8 +409,7 @@ Task<Result<void>> begin_snapshot(Turn& turn, OpenSnapshot& open) {
 }  // namespace
 
 bool belongs_in_snapshot(const Command& command) {
-    constexpr ByteView kBeside[] = {"commit", "rollback", "ping", "echo", "quit", "reset"};
-    return std::ranges::count(kBeside, command.name) == 0;
+    return !is_among(command.name, "commit rollback ping echo quit reset");
 }
 
 // Any error ends the transaction, so that a client that sends all at once commits no part of it.
@@ -423,7 +421,7 @@ Task<void> answer_in_snapshot(Turn& turn) {
         turn.out.error(text);
         open.fail(text);
     } else if (turn.out.errors() > errors) {
-        open.fail(commands::upper_case(turn.command.name) + " has answered with an error");
+        open.fail(upper_case(turn.command.name) + " has answered with an error");
     }
 }
 

@@ -1,14 +1,17 @@
-// FEED FROM now|snapshot|moment|cursor [MATCH pattern] [SLOTS first last] [COUNT n] [BLOCK ms]
-#include "service/feed.h"
-
+// The commands that read the history of keys: FEED, TRACE and CONFLICTS.
 #include "commands/copies/pieces.h"
 #include "commands/plan.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
+#include "service/conflict_search.h"
+#include "service/feed.h"
+#include "time/text.h"
 
 namespace distkv::resp::answer {
 
 namespace {
+
+// FEED FROM now|snapshot|moment|cursor [MATCH pattern] [SLOTS first last] [COUNT n] [BLOCK ms]
 
 constexpr ByteView kFeedSyntax =
     "ERR syntax error; use FEED FROM now|snapshot|moment|cursor [MATCH pattern] [SLOTS first last] "
@@ -114,6 +117,37 @@ Task<Result<void>> say_feed(Turn& turn) {
     co_return Result<void>();
 }
 
+using wire::Json;
+
+void say_json(const Json& value, wire::RespWriter& out) {
+    if (const Json::Object* const members = value.members()) {
+        out.map(members->size());
+        for (const auto& [name, member] : *members) {
+            out.bulk(name);
+            say_json(member, out);
+        }
+    } else if (const Json::Array* const items = value.items()) {
+        out.array(items->size());
+        for (const Json& item : *items) {
+            say_json(item, out);
+        }
+    } else if (value.text() != nullptr) {
+        out.bulk(*value.text());
+    } else if (const auto number = value.yes() ? std::uint64_t{*value.yes()} : value.number()) {
+        out.integer(static_cast<std::int64_t>(*number));
+    } else {
+        out.null();
+    }
+}
+
+void say_report(const std::vector<service::Divergence>& groups, wire::RespWriter& out) {
+    out.array(groups.size());
+    for (const service::Divergence& group : groups) {
+        say_map(out, "key", group.last.key, "rule", group.last.rule_name(), "since",
+                to_string(group.first), "losers", group.losers);
+    }
+}
+
 }  // namespace
 
 // A LOST error here is about the feed's cursor, not about the connection's session. So it bypasses
@@ -122,6 +156,62 @@ Task<void> feed(Turn& turn) {
     if (const Result<void> said = co_await say_feed(turn); !said) {
         turn.out.error(error_text(said.error(), false));
     }
+}
+
+// TRACE key [SINCE moment] [LIMIT n]
+Task<Result<void>> trace(Turn& turn) {
+    service::TraceQuery query{CO_TRY(keyspace_of(turn)), Bytes(turn.words[1])};
+    for (auto rest = turn.words.subspan(2); !rest.empty(); rest = rest.subspan(2)) {
+        const std::int64_t number = rest.size() > 1 ? integer_in(rest[1]).value_or(0) : 0;
+        if (says(rest[0], "SINCE") && rest.size() > 1) {
+            query.since = rest[1];
+        } else if (says(rest[0], "LIMIT") && number > 0) {
+            query.limit = static_cast<std::uint64_t>(number);
+        } else {
+            co_return refuse("ERR use TRACE key [SINCE moment] [LIMIT n]");
+        }
+    }
+    say_json(CO_TRY(co_await turn.service.trace(std::move(query))), turn.out);
+    co_return Result<void>();
+}
+
+// CONFLICTS LIST|REPORT [KEY key] [SINCE moment] [FROM id]: the log of the client's region.
+Task<Result<void>> conflicts_list(Turn& turn) {
+    std::optional<ByteView> key;
+    service::ConflictSearch search{[&](const commands::Conflict& row) {
+        return key.value_or(row.key) == row.key &&
+               turn.client.may_see(turn.command, turn.client.keyspace_name(), row.key);
+    }};
+    search.is_report = says(turn.words[1], "REPORT");
+    for (auto rest = turn.words.subspan(2); !rest.empty(); rest = rest.subspan(2)) {
+        const ByteView name = rest.size() > 1 ? rest[0] : "";
+        if (says(name, "KEY")) {
+            key = rest[1];
+        } else if (says(name, "FROM")) {
+            search.from = std::max(search.from, std::string(rest[1].substr(0, 64)));
+        } else if (says(name, "SINCE")) {
+            const Hlc since = CO_TRY(time::parse_past(rest[1], turn.service.world().wall_now()));
+            search.from = std::max(search.from, commands::first_conflict_id(since));
+        } else {
+            co_return refuse(
+                "ERR syntax error; use CONFLICTS LIST [KEY key] [SINCE moment] [FROM id]");
+        }
+    }
+    const model::Context context = CO_TRY(context_of(turn));
+    CO_TRY(co_await search.add_region(turn.service.cluster(), context));
+    turn.out.array(2);
+    turn.out.bulk(search.next.empty() ? "0" : search.next);
+    if (search.is_report) {
+        say_report(search.report(), turn.out);
+        co_return Result<void>();
+    }
+    turn.out.array(search.found.size());
+    for (const auto& [id, row] : search.found) {
+        say_map(turn.out, "id", row.id(), "key", row.key, "element", row.element, "rule",
+                row.rule_name(), "loser", row.loser.value, "loser_vector", row.loser.vector(),
+                "winner", row.winner.value, "winner_vector", row.winner.vector());
+    }
+    co_return Result<void>();
 }
 
 }  // namespace distkv::resp::answer
