@@ -444,6 +444,10 @@ Task<Result<void>> Feed::fill(Batch& batch) {
     co_return Result<void>();
 }
 
+// A flush covers a range of slots, and after a split each half serves its part of that range. So a
+// flush has the position of its last slot: a cursor behind the whole is then behind both parts.
+// A feed of some slots reports only those as flushed. The others may belong to a consumer that is
+// further ahead, and has written their later changes already.
 void Feed::take(Source& source, JournalPage page) {
     if (!source.entries.empty() && !page.entries.empty()) {
         has_lost_trail_ = has_lost_trail_ || source.entries.back() != page.entries.front();
@@ -452,8 +456,14 @@ void Feed::take(Source& source, JournalPage page) {
     source.entries.append_range(page.entries);
     FeedCursor::Position place;
     for (model::Change& change : page.changes) {
-        const bool is_beside = place.at == change.at && place.slot == change.slot;
-        place = {change.at, change.slot, is_beside ? place.number + 1 : 0};
+        SlotId slot = change.slot;
+        if (change.is_flush()) {
+            change.slot = std::max(change.slot, options_.slots.from);
+            change.flushed_until = std::min(change.flushed_until, options_.slots.until);
+            slot = {change.flushed_until.value - 1};
+        }
+        const bool is_beside = place.at == change.at && place.slot == slot;
+        place = {change.at, slot, is_beside ? place.number + 1 : 0};
         if (place >= cursor_.next) {
             source.waiting.emplace_back(place, std::move(change));
         }

@@ -10,6 +10,9 @@ struct TwoJournals : MemoryCluster {
     explicit TwoJournals(World& its_world) : MemoryCluster(its_world), world(its_world) {}
 
     std::vector<model::SlotRange> partitions(KeyspaceId /*keyspace*/) override {
+        if (is_whole) {
+            return {model::SlotRange{{0}, {model::kSlots}}};
+        }
         return {{{0}, {model::kSlots / 2}}, {{model::kSlots / 2}, {model::kSlots}}};
     }
     Result<Journal> journal_of(KeyspaceId keyspace) override {
@@ -36,9 +39,19 @@ struct TwoJournals : MemoryCluster {
         const SlotId slot = model::slot_of(key);
         journals.at(2 * slot.value / model::kSlots).changes.push_back({{stamp}, slot, key});
     }
+    // Makes a flush with the stamp 10 the only change. Each partition serves it for its own slots.
+    void serve_flush(bool is_one_partition) {
+        is_whole = is_one_partition;
+        for (const model::SlotRange own : partitions({1})) {
+            journals.at(2 * own.from.value / model::kSlots).changes = {
+                model::Change{.at = {10}, .slot = own.from, .flushed_until = own.until}};
+        }
+    }
     // Each call opens a new feed at the cursor, as a consumer does that changes its node.
     Task<std::string> next(std::size_t count = 100) {
-        Feed feed(world, *this, {.context = {.keyspace = {1}, .reply_bytes_max = reply_bytes_max}});
+        Feed feed(
+            world, *this,
+            {.context = {.keyspace = {1}, .reply_bytes_max = reply_bytes_max}, .slots = wanted});
         EXPECT_TRUE(co_await feed.open(cursor.text()));
         const auto items = co_await feed.next(count, 0s);
         cursor = feed.cursor();
@@ -47,7 +60,10 @@ struct TwoJournals : MemoryCluster {
         }
         std::string keys;
         for (const Feed::Item& item : *items) {
-            keys += item.change.key;
+            const model::Change& change = item.change;
+            keys += change.is_flush()
+                        ? fmt::format("[{},{})", change.slot.value, change.flushed_until.value)
+                        : change.key;
         }
         co_return keys;
     }
@@ -55,6 +71,8 @@ struct TwoJournals : MemoryCluster {
     World& world;
     std::vector<model::JournalPage> journals{2, {.until = {100}}};
     std::size_t reply_bytes_max = 0;
+    model::SlotRange wanted{{0}, {model::kSlots}};
+    bool is_whole = false;  // The partitions are still one, which has the first journal.
     Hlc fails_from = time::kHlcMax;
     FeedCursor cursor{.cluster = own_id, .keyspace = {1}, .next = {{1}}};
 };
@@ -81,6 +99,34 @@ TEST(Feed, ACursorWithinATransactionSkipsAndRepeatsNothing) {
         for (const char* const key : {"{b}1", "{b}2", "c", "a", ""}) {
             EXPECT_EQ(co_await it.next(1), key);
         }
+    });
+}
+
+TEST(Feed, ACursorBehindAFlushGetsNoPartOfItAgainAfterASplit) {
+    tell<TwoJournals>([](TwoJournals& it) -> Task<void> {
+        it.serve_flush(true);
+        EXPECT_EQ(co_await it.next(1), "[0,16384)");
+        it.serve_flush(false);
+        it.write(20, "a");
+        EXPECT_EQ(co_await it.next(), "a");
+    });
+}
+
+// The second node has not heard of the split yet.
+TEST(Feed, ACursorBehindHalfAFlushDoesNotSkipTheWhole) {
+    tell<TwoJournals>([](TwoJournals& it) -> Task<void> {
+        it.serve_flush(false);
+        EXPECT_EQ(co_await it.next(1), "[0,8192)");
+        it.serve_flush(true);
+        EXPECT_EQ(co_await it.next(), "[0,16384)");
+    });
+}
+
+TEST(Feed, AFlushNamesOnlyTheSlotsThatWereAskedFor) {
+    tell<TwoJournals>([](TwoJournals& it) -> Task<void> {
+        it.wanted = {{100}, {9000}};
+        it.serve_flush(false);
+        EXPECT_EQ(co_await it.next(), "[100,8192)[8192,9000)");
     });
 }
 

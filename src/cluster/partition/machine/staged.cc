@@ -316,9 +316,12 @@ Result<void> Stager::stage(const Configure& configure, std::uint64_t index) {
 // its remembered answers, so a retry is recognised on either side.
 //
 // A feed neither loses nor repeats a change. Both halves keep the journal of the whole, and a page
-// leaves out the slots of the other half (JournalWalk::page). So each earlier change is served by
-// exactly one of them, under its old stamp. A feed's cursor names no partition, and thus stays
-// valid. The one danger is a page that the lower half has served while the feed took it for the
+// leaves out the slots of the other half (JournalWalk::page). So each earlier change of a key is
+// served by exactly one of them, under its old stamp. A feed's cursor names no partition, and thus
+// stays valid. An earlier flush is served by both, by each for its own slots. The feed orders a
+// flush by its last slot, so a cursor that has passed the whole has passed both parts (Feed::take).
+//
+// The remaining danger is a page that the lower half has served while the feed took it for the
 // whole. So after each round of pages the feed lists the partitions again, and if they have
 // changed, it discards those pages and asks both halves (service/feed.cc).
 //
