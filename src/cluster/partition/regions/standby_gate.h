@@ -24,9 +24,16 @@
 // directory's permission once more afterwards. This argument assumes that steady clocks run at
 // nearly the same rate.
 //
-// A write of an async keyspace, or one whose client has chosen to skip the standbys, is
-// acknowledged while only the home has it. A failover can lose it, and it is then listed as an
-// orphan.
+// Some writes are acknowledged while only the home has them. That is so in an async keyspace, and
+// if the client has chosen to skip the standbys. It is also so in a semi-sync keyspace while its
+// home has no standby: the directory drops one that is silent or lags, and if no other branch can
+// take its place, the home goes on alone. A failover can lose such a write, and it is then listed
+// as an orphan. A sync home never goes on alone, but refuses writes until it has a standby
+// (GroupState::needs_standby).
+//
+// A strong write is never acknowledged alone, whatever the keyspace's setting. It waits for the
+// standbys and, if there are none, for the receipt of any other branch (held_elsewhere()). A
+// keyspace in one region refuses it, except for the lease of a sequence (commands::is_lease).
 #pragma once
 
 #include "partition/regions/following.h"

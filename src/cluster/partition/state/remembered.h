@@ -19,8 +19,15 @@
 //
 // Memory is bounded without giving that up. A coordinator numbers its requests by its clock (the
 // word of a stamp), so the numbers ascend, and each request says below which number it needs no
-// more answers. Beyond the bounds, the lowest numbers are dropped first. An unknown request at or
-// below a dropped number is never run. It is answered kUnknown, since it may have happened.
+// more answers. Beyond that, RememberedLimits drops answers in three ways. A coordinator that
+// exceeds its own bounds loses its lowest numbers first. If all coordinators together exceed their
+// common bound, the one that has been silent longest loses all its answers at once, however recent.
+// And a coordinator is forgotten as a whole if it has long been silent, or if there are too many
+// and it has been silent longest.
+//
+// In each case the highest dropped number is kept: with its coordinator, or in one number for all
+// that were forgotten. An unknown request at or below that number is never run. It is answered
+// kUnknown, since it may have happened.
 //
 //     byte    version, 1
 //     varint  number of coordinators, then of each, ascending:
