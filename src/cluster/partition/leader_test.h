@@ -24,16 +24,19 @@ inline constexpr NodeId kWrongClock{7};  // Its stamps an hour ahead are refused
 // A machine that can be stalled, as by an engine that takes no writes.
 class HeldUpMachine : public StoreMachine {
 public:
-    HeldUpMachine(Store& store, GroupId group, const bool& held_up)
-        : StoreMachine(store, group), held_up_(held_up) {}
+    HeldUpMachine(Store& store, GroupId group, const bool& held_up,
+                  const std::uint64_t& applies_until)
+        : StoreMachine(store, group), held_up_(held_up), applies_until_(applies_until) {}
 
     Result<void> apply(std::span<const raft::Entry> entries,
                        const multiraft::Mark& after) override {
-        return held_up_ ? fail(Errc::kRetry, "") : StoreMachine::apply(entries, after);
+        return held_up_ || after.at.index > applies_until_ ? fail(Errc::kRetry, "")
+                                                           : StoreMachine::apply(entries, after);
     }
 
 private:
     const bool& held_up_;
+    const std::uint64_t& applies_until_;
 };
 
 // The parts of a node that leads the group.
@@ -42,8 +45,9 @@ struct Leader {
     multiraft::Host& host;
     Store& store;
     Partitions& partitions;
-    bool& held_up;    // While true, nothing is applied.
-    bool& permitted;  // Whether the directory permits the home to answer.
+    bool& held_up;                 // While true, nothing is applied.
+    bool& permitted;               // Whether the directory permits the home to answer.
+    std::uint64_t& applies_until;  // No batch that goes beyond this index is applied.
 
     [[nodiscard]] const raft::Core& core() const { return host.find(kGroup)->core; }
 };
@@ -64,6 +68,7 @@ inline Task<void> start(World& world, std::function<Task<void>(Leader&)> story,
     store->pool().check_promotions();
     bool held_up = false;
     bool permitted = true;
+    std::uint64_t applies_until = UINT64_MAX;
     auto host = co_await multiraft::Host::open(
         world, {},
         {.address_of = [](GroupId, raft::ReplicaId replica) -> std::optional<world::Address> {
@@ -71,7 +76,7 @@ inline Task<void> start(World& world, std::function<Task<void>(Leader&)> story,
          },
          .make_machine = [&](GroupId group,
                              raft::ReplicaId) -> std::unique_ptr<multiraft::Machine> {
-             return std::make_unique<HeldUpMachine>(*store, group, held_up);
+             return std::make_unique<HeldUpMachine>(*store, group, held_up, applies_until);
          }});
     CHECK(host.has_value());
     raft::Membership members;
@@ -90,7 +95,7 @@ inline Task<void> start(World& world, std::function<Task<void>(Leader&)> story,
     world::Scope people(world.scheduler());
     people.spawn("clock", clock.keep());
     people.spawn("host", run_host(**host));
-    Leader leader{world, **host, *store, partitions, held_up, permitted};
+    Leader leader{world, **host, *store, partitions, held_up, permitted, applies_until};
     co_await story(leader);
 }
 

@@ -112,7 +112,9 @@ void LocalReplicas::begin_tenure(Leading& leading, const LocalReplica& here) {
                                        .following = Following(now),
                                        .backlog = consistency::Backlog(now)});
     if (before.tenure.life == here.group.life && before.tenure.term == core.term()) {
-        // The same leader in a new epoch: its promises still hold.
+        // The same leader in a new epoch: its promises still hold. A later state of the group may
+        // be in the log already, such as a seal, and no write must be appended behind that.
+        leading.proposals = before.proposals;
         leading.promises = before.promises;
         leading.acknowledgements.inherit(before.acknowledgements);
         leading.following.inherit(before.following);

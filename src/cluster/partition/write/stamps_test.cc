@@ -1,5 +1,6 @@
 // Tests how a leader stamps writes and closes time. Sessions in other regions rely on both.
 #include "partition/leader_test.h"
+#include "world/deadline.h"
 
 namespace distkv::partition {
 namespace {
@@ -128,6 +129,38 @@ TEST(Stamps, ASealedHomeTakesAndPromisesNothingMore) {
         EXPECT_TRUE(replies.at(4).has_value());
         const model::Scan scan{.context = {.keyspace = {1}}, .policy_version = 1, .keys_min = 1};
         EXPECT_FALSE((co_await leader.partitions.reads.scan(test::kGroup, scan)).has_value());
+    });
+}
+
+// The caller stops waiting for a new epoch, and proposes a seal behind it. An audit ends a batch,
+// so the epoch is applied without the seal.
+TEST(Stamps, AProposedSealStillHoldsWhenANewEpochIsApplied) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        GroupState state = state_of(0, model::kSlots);
+        const auto propose = [&]() -> Task<void> {
+            const Result<void> decided = co_await world::with_deadline(
+                leader.world.scheduler(), leader.world.mono_now() + 50ms,
+                leader.partitions.writes.configure(test::kGroup, state));
+            EXPECT_FALSE(decided.has_value());
+        };
+        leader.held_up = true;
+        ++state.epoch;
+        co_await propose();
+        leader.applies_until =
+            leader.partitions.replicas.append_control(test::kGroup, Audit{}).value().index;
+        state.sealed = true;
+        co_await propose();
+        leader.held_up = false;
+        co_await leader.world.sleep_for(300ms);
+        const GroupState applied = leader.store.find(test::kGroup)->now().state;
+        EXPECT_EQ(applied.epoch, state.epoch);
+        EXPECT_FALSE(applied.sealed);
+
+        const Request request = request_of({op_of("SET a 1")}, 1);
+        const Result<Reply> reply =
+            co_await world::with_deadline(leader.world.scheduler(), leader.world.mono_now() + 50ms,
+                                          run(leader.partitions, request));
+        EXPECT_TRUE(!reply && reply.error().detail.contains("is moving"));
     });
 }
 
