@@ -166,6 +166,10 @@ Result<TryResult> Participant::try_step(const Home& home, const TxnCall& call,
     if (auto waits = TRY(check_room(home, prepare.needs_room, bytes))) {
         return *std::move(waits);
     }
+    // Eviction frees the lapsed locks of the keys that it looks at, and may have removed such a key.
+    if (home.leading.locks.find(call.attempt) == nullptr) {
+        return ending(reply, Status::kLost);
+    }
     Intent intent = *prepare.intent;
     if (auto waits = TRY(
             proposer_.stamp_step(home.leading, home.here, prepare.committed_until, intent.at))) {

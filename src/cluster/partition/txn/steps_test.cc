@@ -77,6 +77,23 @@ TEST(TxnSteps, ALockOfAnEarlierTermOrEpochIsLost) {
     });
 }
 
+TEST(TxnSteps, ALapsedLockIsLostIfItsOwnPrepareEvicts) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        GroupState state = state_of(0, model::kSlots);
+        state.limit = {.bytes = 1000, .eviction = model::Eviction::kAllkeysRandom};
+        EXPECT_TRUE(co_await leader.partitions.writes.configure(kGroup, state));
+        const std::string value(600, 'v');
+        co_await served(leader, request_of({op_of("SET k " + value)}));
+        co_await served(leader, request_of({op_of("SET other " + value)}));
+        PlayedAttempt attempt{leader, 1};
+        co_await attempt.lock("k");
+        const Prepare prepare = attempt.setting("k", "5");
+        co_await leader.world.sleep_for(2 * kLockLapse);
+        EXPECT_EQ((co_await attempt.ask(prepare)).status, Status::kLost);
+        EXPECT_TRUE(transactions_at(leader).intents().empty());
+    });
+}
+
 TEST(TxnSteps, ALockLastsUntilItsEntryIsApplied) {
     on_a_leader([](Leader& leader) -> Task<void> {
         PlayedAttempt attempt{leader, 1};
