@@ -94,6 +94,18 @@ TEST(TxnSteps, ALapsedLockIsLostIfItsOwnPrepareEvicts) {
     });
 }
 
+TEST(TxnSteps, AStepAtTheEndOfAllStampsIsRefused) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        PlayedAttempt attempt{leader, 1};
+        co_await attempt.lock("k");
+        Prepare prepare = attempt.setting("k", "5");
+        prepare.committed_until = time::kHlcMax;
+        const TxnCall call = attempt.call_of(prepare);
+        const Result<TxnReply> reply = co_await leader.partitions.participant.serve(kGroup, call);
+        EXPECT_TRUE(!reply && reply.error().code == Errc::kInvalid);
+    });
+}
+
 TEST(TxnSteps, ALockLastsUntilItsEntryIsApplied) {
     on_a_leader([](Leader& leader) -> Task<void> {
         PlayedAttempt attempt{leader, 1};

@@ -160,6 +160,10 @@ Result<std::optional<TryResult>> Proposer::take_stamps(Leading& leading, const L
     if (!is_in_batch_ || !std::exchange(has_expiry_time_, true)) {
         leading.promises.raise_expired_until(replicas_.expiry_time(leading, now));
     }
+    // Another node's step may name any stamp. Near the last one, the next would wrap around to 0.
+    if (std::max(above, leading.promises.expired_until()).ahead_by(1s) == time::kHlcMax) {
+        return fail(Errc::kInvalid, "a timestamp has reached the year 2112; check the clocks");
+    }
     first = std::max(TRY(stamp), Hlc{above.word + 1});
     if (!MUTANT(partition_gone_keys_return)) {
         first = std::max(first, leading.promises.expired_until());
