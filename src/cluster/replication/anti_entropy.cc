@@ -114,6 +114,7 @@ Task<Result<Bytes>> AntiEntropy::ask(GroupId group, Inquiry inquiry) {
 
 // Asks all branches until all have their sums. That also makes the fast ones keep their snapshots.
 Task<Result<std::set<SumName>>> AntiEntropy::find_unequal(Round& round) {
+    CHECK(round.branches.size() >= 2);
     for (;; co_await parts_.world.sleep_for(1s)) {
         round.sums.clear();
         for (const GroupId group : round.branches) {
@@ -210,6 +211,7 @@ Task<Result<void>> AntiEntropy::repair_slots(Round& round, const std::set<SumNam
 }
 
 Task<Result<void>> AntiEntropy::repair(const Round& round, SumName name) {
+    CHECK(round.sums.size() == round.branches.size(), "a majority is one of all regions");
     Inquiry asked = round.inquiry;
     asked.kind = round.state.rules().merges ? Inquiry::Kind::kLog : Inquiry::Kind::kDump;
     asked.key = name.second;
@@ -323,6 +325,7 @@ Task<Result<Bytes>> RegionSums::serve(Inquiry asked) {
 
 Task<void> RegionSums::keep(Round& round) {
     const GroupId id = round.first.group;
+    CHECK(!parts_.partitions.upkeep.held.contains(id), "one comparison holds a branch at a time");
     parts_.partitions.upkeep.held[id] = round.first.at;
     const Result<void> taken = co_await take_snapshot(round);
     parts_.partitions.upkeep.held.erase(id);
@@ -358,6 +361,7 @@ Task<Result<void>> RegionSums::take_snapshot(Round& round) {
         if (report && leading->active.news.is_fenced(state) &&
             std::min(report->fresh.safe, leading->active.news.closed_by_all(state)) >= asked.at) {
             CO_TRY(machine.check_past(asked.at));
+            CHECK(parts_.partitions.upkeep.held.contains(asked.group), "nothing was collected");
             round.space = state.space();
             round.cells = partition::CellRange::all_of(parts_.store, asked.group);
             model::VersionVector& as_of = round.cells.as_of.emplace();
@@ -372,6 +376,7 @@ Task<Result<void>> RegionSums::take_snapshot(Round& round) {
 }
 
 Task<Result<Bytes>> RegionSums::sum(partition::CellRange cells, bool by_key) {
+    CHECK(cells.at && cells.as_of, "all regions are summed up as of the same stamp");
     SumList sums;
     SumName name;
     storage::Summer summer;

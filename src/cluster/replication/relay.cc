@@ -33,6 +33,7 @@ Result<std::uint64_t> add_followed(const std::vector<raft::Entry>& entries, std:
                     return index;
                 }
                 bytes += one.size();
+                CHECK(next->after + at == to.until, "a relay skips and repeats no entry");
                 to.entries.push_back(one);
                 ++to.until;
             }

@@ -110,6 +110,7 @@ std::map<world::Address, std::vector<GroupId>> Replicator::due() {
                 parts_.host.keep_log(source, 0);  // Keep all until the branch's position is known.
                 histories_.erase(source);
             }
+            CHECK(target.source == source, "positions belong to the log of one home");
             target.is_standby = std::ranges::binary_search(state.standbys, follower);
             if (!state.is_counted()) {  // It sends no copy yet, so a twin has nothing to answer.
                 target.heard_at = parts_.world.mono_now();
@@ -212,6 +213,7 @@ Task<std::vector<Replicator::Packed>> Replicator::pack(world::Address at,
         if (!part || target == targets_.end()) {
             continue;
         }
+        CHECK(part->epoch == target->second.epoch, "a receipt counts in the epoch of its part");
         const std::optional<Hlc> last = add_promises(*part);
         const bool says_something = target->second.asks || part->what.until > part->what.after ||
                                     part->acknowledged > target->second.acknowledged;
@@ -313,6 +315,7 @@ std::optional<Hlc> Replicator::add_promises(Part& part) {
         return std::nullopt;
     }
     const partition::Record& record = machine->now();
+    CHECK(record.state.is_home(), "only the log of a home is sent");
     if (part.what.until == 0 && record.state.home_since > 0) {
         part.began = partition::Joined{source, record.state.home_since, record.reigns,
                                        record.state.has_standbys};
@@ -590,6 +593,8 @@ Task<Result<std::uint64_t>> Replicator::copy_all(GroupId follower, const Target&
     };
     const partition::StoreMachine::Copy copy =
         CO_TRY(co_await parts_.partitions.replicas.copy(source, take));
+    CHECK(copy.record.mark.at.index == piece.index, "the log goes on exactly where the copy ends");
+    CHECK(copy.record.state.is_home(), "only a home is copied");
     Bytes record = partition::encode(copy.record);
     CHECK(!record.empty());  // The record marks the last piece.
     if (bytes + record.size() > kPieceBytes && !piece.rows.empty()) {

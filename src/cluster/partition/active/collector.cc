@@ -128,6 +128,7 @@ struct Collector::Walk {
     }
 
     void end_group() {
+        CHECK(!group.empty());
         const crdt::Header header = crdt::header_of(core);
         if (const crdt::Field& field = group[0].field;
             due_renewal() != nullptr && crdt::has_element(field.tag)) {
@@ -218,6 +219,7 @@ Task<Result<void>> Collector::collect(GroupId id) {
         record.peering.renewals == 0
             ? Hlc{}
             : std::min(replicas_.expiry_time(leading), before.news.closed_by_all(record.state))};
+    CHECK(walk.seen.covers(walk.settled), "only writes that are applied here are settled");
     if (MUTANT(active_collects_too_early)) {
         walk.settled = walk.seen;
     }

@@ -196,8 +196,10 @@ Result<TryResult> Merger::try_merge(GroupId id, const Write& write, std::vector<
         TRY(unswept.empty() ? keys.check_unspoiled() : fail(Errc::kRetry, "not swept"));
         for (const storage::KeyChange& change : write.cells.keys) {
             commands::OpenKey& key = *TRY(keys.open(change.name.key));
+            CHECK(!change.effects.empty());
             TRY(commands::note_if_late(keys, key, change.effects.back(), write.dependencies));
             for (const crdt::Effect& effect : change.effects) {
+                CHECK(effect.cell.dot.origin == write.dot.origin, "only its own cells");
                 if (!TRY(commands::merge_cell(keys, key, effect))) {
                     return fail(Errc::kInvalid, "a large collection has survivors or losers");
                 }
@@ -291,6 +293,7 @@ public:
         : next_(std::move(first)), send_(std::move(send)) {}
 
     void add(const model::KeyName& name, crdt::Effect effect) {
+        CHECK(!cut_.empty(), "no cell follows the last piece");
         const std::size_t more = sizeof(model::Dot) + name.key.size() +
                                  effect.field.element.size() + effect.cell.value.size();
         if (bytes_ > 0 && bytes_ + more > kBacklogPieceBytes) {
@@ -349,6 +352,7 @@ struct DrainStep {
 
     // Returns whether the piece is done. A deletion is done only when its sweep is.
     Result<bool> merge_cells(Workspace& keys, Peering::Backlog& backlog) {
+        CHECK(backlog.brings.has_value(), "a backlog is merged only when all its pieces are here");
         const crdt::Cell* const stored =
             TRY(keys.open(key_of_piece(keys, backlog.first)))->core.find(crdt::Field());
         const auto piece =
@@ -396,6 +400,7 @@ struct DrainStep {
 
     Result<void> operator()(Workspace& keys, Merged& merged) {
         Peering& peering = merged.peering.emplace(leading.active.proposed);
+        CHECK(peering.needs_draining(), "the pieces that are still arriving stay");
         Peering::Backlog& backlog = peering.backlog;
         if (!backlog.unlabelled.empty()) {
             return label_piece(keys, backlog);
@@ -440,6 +445,7 @@ Task<Result<void>> Merger::send_difference(GroupId id, VersionVector since, Send
     all.has_conflicts = true;
     // The audit reads no row beyond `seen`, so a damaged one may stay. The peer would refuse it.
     all.as_of = store_.find(id)->now().seen;
+    CHECK(shared_part(*all.as_of) == until, "a difference has all the writes that it claims");
     CO_TRY(co_await walk_cells(store_, std::move(all), each, [&] { return pieces.send(false); }));
     co_return co_await pieces.send(true);
 }
@@ -476,6 +482,7 @@ Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, BacklogPiec
         CO_TRY(check_stamp(leading, piece.until.newest()));
         CO_TRY(check_piece(piece, store_.find(id)->now().state));
         next.backlog.first = begins ? next.backlog.end : next.backlog.first;
+        CHECK(next.backlog.end - next.backlog.first == piece.number, "a backlog lacks no piece");
         next.backlog.brings = piece.is_last ? std::optional(piece.until) : std::nullopt;
         const auto make = [&](Workspace& keys, Merged& merged) -> Result<void> {
             commands::OpenKey& key = *TRY(keys.open(key_of_piece(keys, next.backlog.end++)));

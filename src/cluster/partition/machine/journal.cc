@@ -67,6 +67,7 @@ void fence_journal(GroupId group, Hlc until, storage::Batch& batch) {
 // stays at or below the firm stamp, or taking a write back could remove the fence.
 Result<std::optional<storage::Range>> JournalTrimmer::trim(storage::Engine& engine, GroupId id,
                                                            const Record& now, Hlc until) {
+    CHECK(now.state.journal_ms > 0, "a replica without a journal has no rows of one");
     const Hlc last =
         std::min(now.seen.newest(), now.state.is_home() ? time::kHlcMax : now.cuts.firm);
     const Duration step = kept_for(now.state.journal_ms) / kStepsOfAJournal;
@@ -74,6 +75,7 @@ Result<std::optional<storage::Range>> JournalTrimmer::trim(storage::Engine& engi
         return std::nullopt;
     }
     until = std::min(until, last);
+    CHECK(until > trimmed_, "a fence never moves back");
     storage::Range old{storage::journal_key(id, {{trimmed_.word + 1}}),
                        storage::journal_key(id, {{until.word + 1}})};
     const storage::Presence found = TRY(engine.first(old.from, old.until)).presence;
@@ -182,6 +184,7 @@ Result<void> JournalWalk::add(Hlc at, model::RegionId home, const Outcome& outco
 }
 
 bool JournalWalk::cut_short() {
+    CHECK(complete_ <= safe_, "a page never ends beyond the safe time");
     std::erase_if(page_.changes, [this](const model::Change& one) { return one.at > complete_; });
     std::erase_if(page_.entries, [this](Hlc at) { return at > complete_; });
     page_.until = complete_;
@@ -197,6 +200,8 @@ model::JournalPage JournalWalk::page() && {
     });
     std::ranges::sort(page_.changes, {},
                       [](const model::Change& one) { return std::tie(one.at, one.slot, one.key); });
+    // A feed goes on after `until`, and would get a later change twice.
+    CHECK(page_.changes.empty() || page_.changes.back().at <= page_.until);
     return std::move(page_);
 }
 

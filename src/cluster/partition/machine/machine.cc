@@ -62,11 +62,13 @@ Record StoreMachine::add_next_record(Staged& staged, const Mark& after) {
 }
 
 Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mark& after) {
+    CHECK(opened_, "entries build on the record that the engine has");
     CHECK(entries.empty() || entries.front().index > now_.mark.at.index,
           "an entry is applied once");
     CHECK(entries.empty() || entries.back().index <= after.at.index);
     Staged staged;
     staged.batch = std::move(store_.spare_batch);
+    CHECK(staged.batch.empty(), "no rows of another group or of a refused run are written");
     staged.batch.set_rows_at_once(store_.engine().rows_at_once());
     staged.counts = now_.counts;
     staged.seen = now_.seen;
@@ -110,6 +112,7 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
         staged.note_past(past_);
         staged.settle(after, now_);
     }
+    CHECK(now_.mark.at == after.at, "the record covers exactly the entries that are applied");
     keys_.note_steps(staged, now_);
     store_.applied().wake_all();
     // The audit is the last entry (ends_batch()). An inexact replica reports that
@@ -135,6 +138,7 @@ bool StoreMachine::ends_batch(const raft::Entry& entry) const {
 }
 
 void StoreMachine::add_record(storage::Batch& batch) {
+    CHECK(opened_, "an empty record never replaces one that was not read");
     has_rows_ = true;
     batch.put(storage::partition_key(group_), encode(now_));
     past_.write_down(rows_id(now_.state), batch);
@@ -293,6 +297,7 @@ Task<Result<void>> StoreMachine::load(multiraft::Source& source, const Mark& mar
         CO_TRY(co_await load_state(store_, in, rows_.all_of(record)));
     }
     CO_TRY(co_await open_past());
+    CHECK(now_.mark.at.index == 0, "nothing is applied while a snapshot is loaded");
     now_ = std::move(record);
     keys_.begin_from(now_);
     co_return co_await store_.flush();

@@ -81,6 +81,7 @@ public:
 
     // Removes the journal up to about that stamp. Returns what must come into memory first, if any.
     Result<std::optional<storage::Range>> trim_journal(Hlc until) {
+        CHECK(is_exact(), "a replay would write rows below the fence again");
         return journal_.trim(store_.engine(), rows_id(now_.state), now_, until);
     }
     // The id under which the store has the rows without a slot.

@@ -20,6 +20,7 @@ Duration kept_for(std::uint64_t millis) {
 
 void Past::note(Hlc at, std::span<const storage::EncodedChange> changes,
                 std::optional<std::uint64_t> epoch, bool is_transacted) {
+    CHECK(noted_.view().empty(), "names go under the stamp of their own entry");
     std::uint64_t piece = 0;
     for (const storage::EncodedChange& change : changes) {
         storage::encode_superseded(change, noted_);
@@ -35,6 +36,7 @@ void Past::note(Hlc at, std::span<const storage::EncodedChange> changes,
 // The chunks of one entry need names that ascend, so `first` counts their pieces.
 void Past::take_noted(Hlc at, std::optional<std::uint64_t> epoch, std::uint64_t piece) {
     const ByteView names = noted_.view();
+    CHECK(!names.empty());
     if (chunks_.empty() || chunks_.back().names.size() + names.size() > kChunkBytes ||
         at >= chunks_.back().first.ahead_by(kChunkSpan) ||
         chunks_.back().has_epochs != epoch.has_value()) {

@@ -330,6 +330,8 @@ Result<void> Stager::stage(const Configure& configure, std::uint64_t index) {
 void Stager::stage_split(const GroupState& before) {
     CHECK(staged_.state->epoch > before.epoch, "slots change only with a new epoch");
     CHECK(before.holds(staged_.state->slots.from), "a group only gives up slots");
+    CHECK(staged_.state->slots.until <= before.slots.until, "a group only gives up slots");
+    CHECK(staged_.state->space() == before.space(), "each half keeps the rows that it has");
     staged_.state->uncounted = {before.stored_slots(), staged_.position.index};
     staged_.cuts.firm = std::max(staged_.cuts.firm, staged_.seen.newest());
     if (staged_.copying.value_or(now_.copying).next_piece > 0) {
@@ -345,6 +347,8 @@ Result<void> Stager::stage(const Recounted& recounted) {
     if (!uncounted || uncounted->since != recounted.since) {
         return {};
     }
+    CHECK(uncounted->slots.from <= state.slots.from, "a group stores all its slots");
+    CHECK(state.slots.until <= uncounted->slots.until, "a group stores all its slots");
     for (const model::SlotRange gone : {model::SlotRange{uncounted->slots.from, state.slots.from},
                                         {state.slots.until, uncounted->slots.until}}) {
         if (gone.from < gone.until) {
@@ -364,6 +368,7 @@ Result<void> Stager::stage(const Recounted& recounted) {
 void Stager::stage_new_mode(const GroupState& before) {
     const GroupState& next = staged_.state.value();
     CHECK(next.epoch > before.epoch, "the mode changes only with a new epoch");
+    CHECK(next.space() == before.space(), "the new mode goes on with the same rows");
     staged_.reigns = Reigns();
     staged_.starts.emplace_back();  // No tenure is left.
     staged_.peering = Peering();
@@ -481,6 +486,7 @@ Result<void> Stager::stage(Copied copied) {
 Result<void> Stager::stage_last(const Copied& copied) {
     CHECK(staged_.copying.has_value());
     CHECK(staged_.copying->next_piece == copied.number + 1, "every piece is staged");
+    CHECK(latest_state().follows == copied.source, "only its own home replaces a branch's rows");
     Record& record = staged_.copied.emplace(TRY(decode_record(copied.record)));
     const GroupState state = latest_state();
     remove_rows(rows_.all_of(state), staged_.batch);

@@ -124,6 +124,8 @@ Task<Result<void>> Store::flush_alone() {
             CHECK(one.mark.at.index <= machine->now().mark.at.index ||
                       MUTANT(partition_trusts_an_old_flush),
                   "only what is applied is durable");
+            // The log is cut below what is durable, so that must never go back.
+            CHECK(one.mark.at.index >= machine->durable() || MUTANT(partition_trusts_an_old_flush));
             machine->recorded(one.mark);
         }
     }

@@ -270,6 +270,7 @@ std::optional<TryResult> Reads::find_lock(GroupId id, const LocalReplica& here, 
     const auto& keys = evaluation.workspace().keys();
     progress.began_at = progress.began_at.value_or(record.seen.newest());
     const Hlc until = basis.intents_until(*progress.began_at);
+    CHECK(basis.way != Way::kLease || basis.leading != nullptr, "only the leader knows the locks");
     for (const auto& [name, key] : keys) {
         if (basis.way == Way::kLease && !MUTANT(partition_reads_past_locks)) {
             // A later holder locked the key while the read waited. The key has not changed since,

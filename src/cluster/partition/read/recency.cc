@@ -61,6 +61,7 @@ Recency::Closing Recency::close(GroupId id) {
         leading.promises.raise_closed(closed);
     }
     const Hlc settled = settled_below(closed, leading, record);
+    CHECK(settled <= closed, "rows are settled only where no entry will follow");
     leading.safe_time.add({settled, record.seen.newest(), world_.mono_now()});
     leading.safe_time.advance(StandbyGate::acknowledged(leading, record));
     return {closed, settled};

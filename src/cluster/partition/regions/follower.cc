@@ -94,6 +94,7 @@ void Follower::take_news(GroupId id, Leading& leading, const HomeStatus& told) {
     leading.promises.raise_closed(told.closed);
     standbys_.take_acknowledged(id, leading, told.acknowledged);
     const Record& record = store_.find(id)->now();
+    CHECK(record.is_whole() || MUTANT(partition_takes_a_part_for_all), "news needs the data");
     leading.safe_time.add({told.settled, record.seen.newest(), told.current_at});
     leading.safe_time.advance(record.state.has_standbys ? leading.acknowledgements.until()
                                                         : time::kHlcMax);
@@ -128,6 +129,7 @@ Task<Result<BranchStatus>> Follower::follow(GroupId id, Followed next, HomeStatu
         }
         const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(next)));
         CHECK(at.index > last.index);
+        CHECK(at.term == leading->tenure.term, "the pending position is that of this leader");
         expects = until;
         leading->following.appended_ = {.index = at.index, .until = until, .newest = *newest};
         leading->proposals.note_data(at.index);

@@ -92,6 +92,7 @@ bool StandbyGate::has_permission(GroupId id) {
 // ---- What the standbys have
 
 Hlc StandbyGate::held_by_standbys(const Leading& leading, const Record& record, GroupId but) {
+    CHECK(leading.tenure.epoch == record.state.epoch, "a receipt counts only in its epoch");
     Hlc held = record.seen.newest();
     for (const GroupId standby : record.state.standbys) {
         const auto receipt = leading.acknowledgements.receipts_.find(standby);
@@ -163,6 +164,7 @@ std::uint64_t StandbyGate::promise(GroupId id, GroupId follower, MonoTime heard_
         record.state.versions_behind > 0 ? replicas_.lead_now(id).value_or(nullptr) : nullptr;
     const bool promises = leading != nullptr && !leading->proposals.state() &&
                           leading->backlog.promise(follower, record.seen.newest(), heard_at);
+    CHECK(!promises || record.state.is_home(), "only the home can hold writes back");
     return promises ? record.state.versions_behind : 0;
 }
 
@@ -249,6 +251,7 @@ Task<Result<void>> StandbyGate::acknowledge(GroupId id, const GroupState& state,
         return fail(Errc::kUnknown, "the write is not acknowledged: " + why);
     };
     CHECK(state.has_branches);
+    CHECK(state.is_home(), "a branch that follows acknowledges no write");
     const std::uint64_t epoch = state.epoch;
     const bool has_promises = state.versions_behind > 0;
     const WriteLevel level = context.write_level;

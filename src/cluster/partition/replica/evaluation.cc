@@ -213,12 +213,16 @@ Hlc Evaluation::gone_since() {
 
 Result<model::OpReply> Evaluation::evict(ByteView key) {
     CHECK(writes_to_.has_value(), "only a write evicts");
+    CHECK(state_.limit.is_set(), "nothing is evicted without a memory limit");
+    CHECK(state_.limit.eviction != model::Eviction::kNone, "noeviction evicts nothing");
+    CHECK(!model::is_hidden(key), "locks, counters and idempotency keys are never evicted");
     ++evicted_;
     keys_.notify('e', "evicted", key);
     return keys_.act(key, model::Remove{});
 }
 
 KeyCounts Evaluation::adds() {
+    CHECK(writes_to_.has_value(), "only a write has counted its keys as they were before");
     KeyCounts sum{.evicted = evicted_};
     for (const auto& [name, key] : keys_.keys()) {
         sum += counted(name, key.core);

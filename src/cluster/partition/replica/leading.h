@@ -66,6 +66,7 @@ public:
     [[nodiscard]] std::uint64_t last_index() const { return last_index_; }
     void note_data(std::uint64_t index) {
         CHECK(index >= last_index_);
+        CHECK(index > state_index_, "a write joins no entry before a change of the state");
         last_index_ = index;
     }
 

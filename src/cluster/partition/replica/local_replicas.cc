@@ -105,6 +105,7 @@ void LocalReplicas::begin_tenure(Leading& leading, const LocalReplica& here) {
     CHECK(core.role() == raft::Role::kLeader);
     CHECK(here.group.applied.at.term == core.term() || MUTANT(partition_leads_too_early),
           "a tenure builds on all that earlier leaders proposed");
+    CHECK(record.mark.at == here.group.applied.at, "the record has all that Raft has applied");
     store_.pool().drop_pending(here.group.id);
     const Leading before =
         std::exchange(leading, Leading{.tenure = {here.group.life, core.term(), record.state.epoch},
@@ -173,6 +174,7 @@ Task<Result<StoreMachine::Copy>> LocalReplicas::copy(GroupId id, const TakeRow& 
 Result<raft::Position> LocalReplicas::append_control(GroupId id, decltype(Entry::what) what) {
     CHECK(!std::holds_alternative<Changes>(what), "a write needs a stamp");
     CHECK(!std::holds_alternative<Clear>(what), "a write needs a stamp");
+    CHECK(!std::holds_alternative<Merged>(what), "a merge needs a stamp");
     return host_.append(id, raft::Body(encode(Entry{.what = std::move(what)})));
 }
 
@@ -289,6 +291,7 @@ std::optional<AttemptId> LocalReplicas::holder_of(GroupId id, Leading& leading,
     while (!leading.locks.holders_of(key).empty()) {
         const Locks::Holder* const holder =
             leading.locks.find(leading.locks.holders_of(key).front());
+        CHECK(holder != nullptr, "a locked key has a holder");
         if (!holder->has_lapsed(world_.mono_now())) {
             return holder->attempt;
         }

@@ -38,6 +38,7 @@ void Locks::lock(Holder& holder, ByteView key) {
     CHECK(!holder.is_firm, "an attempt locks nothing after step 2");
     std::vector<AttemptId>& all = keys_[Bytes(key)];
     CHECK(all.empty() || (holder.is_shared && find(all.front())->is_shared));
+    CHECK(!std::ranges::contains(all, holder.attempt), "an attempt locks a key once");
     all.push_back(holder.attempt);
     holder.keys.emplace_back(key);
 }
@@ -45,6 +46,7 @@ void Locks::lock(Holder& holder, ByteView key) {
 void Locks::unlock(const AttemptId& attempt, ByteView key) {
     const auto found = keys_.find(key);
     CHECK(found != keys_.end());
+    CHECK(std::ranges::contains(found->second, attempt), "an attempt frees only its own locks");
     std::erase(found->second, attempt);
     if (found->second.empty()) {
         keys_.erase(found);
@@ -110,8 +112,10 @@ std::vector<Bytes> Locks::note_logged(Holder& holder, const WrittenKeys& written
 // This wakes no request. An intent holds the keys now, or the machine has woken their waiters.
 void Locks::drop_first_logged() {
     remove(logged_.front().attempt);
+    CHECK(logged_bytes_ >= logged_.front().bytes);
     logged_bytes_ -= logged_.front().bytes;
     logged_.pop_front();
+    CHECK(!logged_.empty() || logged_bytes_ == 0);
 }
 
 }  // namespace distkv::partition

@@ -76,6 +76,7 @@ void fields(auto& f, Like<OutcomeView> auto& view) {
 void fields(auto& f, Like<Outcome> auto& outcome, SpaceOfKeys space) {
     first_fields(f, outcome);
     if (f.is_reading() ? !space : !outcome.encoded_set.empty()) {
+        CHECK(outcome.set.keys.empty(), "changes in both forms would lose those of one");
         f.bytes(outcome.encoded_set, kFrameBytesMax);
         return;
     }

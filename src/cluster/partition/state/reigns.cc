@@ -60,6 +60,7 @@ void Tenures::go_on(const Start& next) {
     if (all.size() > kKeptMax) {
         all.erase(all.begin());
     }
+    CHECK(all.size() <= kKeptMax, "the record can be decoded again");
 }
 
 std::optional<Hlc> Tenures::fork(Hlc until, const Tenures& theirs, Hlc their_newest) const {

@@ -54,6 +54,7 @@ void Remembered::add(const model::ProposalId& id, std::uint64_t needs_from, Hlc 
         const auto later = life.answers.cend() - next;
         life.answers.push_back({id.sequence, std::move(answer)});
         std::rotate(life.answers.end() - 1 - later, life.answers.end() - 1, life.answers.end());
+        CHECK(later == 0 || life.answers.back().sequence > id.sequence, "the numbers ascend");
     }
     while (!life.answers.empty() &&
            (life.answers.front().sequence < needs_from ||
@@ -61,6 +62,8 @@ void Remembered::add(const model::ProposalId& id, std::uint64_t needs_from, Hlc 
         drop_first(life);
     }
     keep_within_bounds();
+    // An applied request is remembered, or counts as dropped. Otherwise its retry would run again.
+    CHECK(id.sequence <= (life.answers.empty() ? life.gone : life.answers.back().sequence));
     // Only for a new coordinator, and by stamps alone, so all replicas forget at the same entry.
     if (is_new) {
         forget_the_silent(at);
@@ -75,6 +78,7 @@ void Remembered::remove(const model::ProposalId& id) {
     const auto* const answer = place_of(life->second.answers, id.sequence);
     if (answer != life->second.answers.end() && answer->sequence == id.sequence) {
         CHECK(life->second.bytes >= answer->bytes.size());
+        CHECK(bytes_ >= life->second.bytes);
         life->second.bytes -= answer->bytes.size();
         bytes_ -= answer->bytes.size();
         life->second.answers.erase(answer);
@@ -85,10 +89,12 @@ void Remembered::drop_first(Life& life) {
     CHECK(!life.answers.empty());
     const Answer& first = life.answers.front();
     CHECK(life.bytes >= first.bytes.size());
-    life.gone = std::max(life.gone, first.sequence);
+    CHECK(first.sequence > life.gone, "what counts as dropped only grows");
+    life.gone = first.sequence;
     life.bytes -= first.bytes.size();
     bytes_ -= first.bytes.size();
     life.answers.pop_front();
+    CHECK(!life.answers.empty() || life.bytes == 0);
 }
 
 // The coordinator that has been silent longest loses all its answers at once. They are the least
@@ -112,6 +118,7 @@ void Remembered::forget_the_silent(Hlc now) {
     };
     const auto forget = [&](auto life) {
         const Life& its = life->second;
+        CHECK(highest_of(its) >= its.gone, "no dropped request may run again");
         forgotten_ = std::max(forgotten_, highest_of(its));
         CHECK(bytes_ >= its.bytes);
         bytes_ -= its.bytes;
@@ -254,6 +261,7 @@ void LongReplies::keep(GroupId group, const Tenure& tenure, const model::Proposa
                        Bytes answer) {
     const Hlc stamp{request.sequence};
     Kept& kept = kept_[group][{stamp, request}];
+    CHECK(bytes_ >= kept.answer.size());
     bytes_ = bytes_ - kept.answer.size() + answer.size();
     kept = {tenure, std::move(answer)};
     while (bytes_ > kBytesMax) {
@@ -270,6 +278,7 @@ Bytes LongReplies::keep_logged(GroupId group, const model::ProposalId& request, 
 // Busy groups must not displace the last replies of one that elects a leader. So, unless a reply is
 // too old for a retry, the group that has the most gives up its oldest.
 void LongReplies::drop_one(Hlc now) {
+    CHECK(!kept_.empty(), "bytes_ counts only replies that are kept");
     const auto group = std::ranges::min_element(kept_, {}, [now](const auto& one) {
         const Hlc oldest = one.second.begin()->first.first;
         return std::tuple(oldest.ahead_by(time::kDefaultTimeout) >= now, -std::ssize(one.second),

@@ -11,6 +11,7 @@ void Spans::add(Span span) {
         all[1] = {all[0].first, std::max(all[0].last, all[1].last)};
         all.erase(all.begin());
     }
+    CHECK(all.size() <= kKeptMax, "the record can be decoded again");
 }
 
 Hlc Spans::moment_for(Hlc at) const {

@@ -90,12 +90,14 @@ const Intent* Transactions::intent_of(const AttemptId& attempt) const {
 
 const Intent* Transactions::find_on(ByteView key) const {
     const auto found = by_key_.find(key);
+    CHECK(found == by_key_.end() || intents_.contains(found->second), "a locked key has an intent");
     return found == by_key_.end() ? nullptr : intent_of(found->second);
 }
 
 void Transactions::apply(const TxnStep& step, Hlc at) {
     std::visit([&](const auto& what) { step.removes ? remove(what) : add(what); }, step.what);
     CHECK(!intents_.empty() || !decisions_.empty() || bytes_ == 0);
+    CHECK(!intents_.empty() || by_key_.empty(), "no key stays locked without an intent");
     if (step.commits()) {
         last_commit_ = std::max(last_commit_, at);
     }
@@ -112,6 +114,7 @@ void Transactions::add(const Intent& intent) {
 
 void Transactions::remove(const Intent& intent) {
     if (const auto kept = intents_.extract(intent.attempt)) {
+        CHECK(bytes_ >= kept.mapped().bytes());
         bytes_ -= kept.mapped().bytes();
         for (const WrittenKeys::Key& key : kept.mapped().keys.all) {
             by_key_.erase(key.name);
@@ -127,6 +130,7 @@ void Transactions::add(const Decision& decision) {
 
 void Transactions::remove(const Decision& decision) {
     if (const auto kept = decisions_.extract(decision.attempt)) {
+        CHECK(bytes_ >= kept.mapped().bytes());
         bytes_ -= kept.mapped().bytes();
     }
 }

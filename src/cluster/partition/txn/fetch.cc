@@ -209,6 +209,7 @@ Result<TryResult> Participant::try_step(const Home& home, const TxnCall& call, c
     if (auto waits = lock_all(home, *holder, fetch)) {
         return *std::move(waits);
     }
+    CHECK(holder->keys.size() >= fetch.keys.size(), "an attempt reads only locked keys");
     bool has_new_keys = false;
     for (const auto& [key, wanted] : fetch.keys) {
         has_new_keys = has_new_keys || !wanted.has_core;

@@ -140,6 +140,10 @@ Result<std::optional<TryResult>> Participant::check_room(const Home& home, bool 
 
 void Participant::note_logged(const Home& home, Locks::Holder& holder, const WrittenKeys& keys,
                               const PendingWrite& pending, std::size_t record_bytes) {
+    // A Clear waits for all locks, and no lock is given until the Clear is applied.
+    CHECK(!home.leading.writes.pending_clear(home.record().mark.at.index) ||
+          MUTANT(partition_trusts_a_lost_lock));
+    CHECK(pending.at.index > home.record().mark.at.index, "the locks last until that is applied");
     replicas_.wake(home.id,
                    home.leading.locks.note_logged(holder, keys, pending.at.index, record_bytes));
 }
@@ -297,6 +301,8 @@ Result<TryResult> Participant::try_decide(const Home& home, const Hold& hold, De
             TRY(proposer_.stamp_step(home.leading, home.here, decide.above, decision.at))) {
         return *std::move(waits);
     }
+    CHECK(home.leading.locks.find(decision.attempt) == holder, "eviction frees no firm lock");
+    CHECK(decision.at > decide.above || MUTANT(partition_stamps_go_back), "it follows all intents");
     std::vector<Outcome> outcomes(1);
     outcomes[0] = std::move(decide.changes);
     outcomes[0].steps = {{.what = decision}};

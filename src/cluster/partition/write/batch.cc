@@ -24,6 +24,7 @@ Writes::Writes(LocalReplicas& replicas, StandbyGate& standbys, Proposer& propose
 void Writes::enqueue(QueuedWrite& write) {
     CHECK(!proposer_.is_in_batch(), "the checks of a batch come after its last request");
     CHECK(!write.is_linked());
+    CHECK(write.pending_.at.index == 0, "a write that has an entry never runs again");
     Queue& queue = queues_[write.group_];
     if (queue.empty()) {
         due_.push_back(write.group_);
@@ -51,6 +52,7 @@ Task<Result<Reply>> Writes::submit(GroupId id, const model::Request& request,
 Task<void> Writes::serve() {
     for (;;) {
         for (; !settled_.empty(); settled_.pop_front()) {
+            CHECK(settled_.front().fate.outcome.has_value());
             const Result<raft::Position>& fate = *settled_.front().fate.outcome;
             for (Queue& writes = settled_.front().writes; !writes.empty();) {
                 QueuedWrite& write = take_first(writes);
@@ -64,6 +66,7 @@ Task<void> Writes::serve() {
         proposer_.end_pass();  // Its reading of the clock must not be older than a request.
         while (!answered_.empty()) {
             QueuedWrite& write = take_first(answered_);
+            CHECK(write.reply_to_ != nullptr, "a write is answered once");
             std::exchange(write.reply_to_,
                           {})(write.failure_ ? std::unexpected(*std::move(write.failure_))
                                              : Result<Reply>(std::move(write.pending_.reply)));
@@ -106,6 +109,7 @@ std::uint64_t Writes::run_batch(GroupId id) {
     }
     const bool rests = batch->state.has_twins && batch->leading.twin_lags;
     const MonoTime began = rests ? world_.mono_now() : MonoTime{};
+    CHECK(!proposer_.is_in_batch(), "nothing else runs during a batch");
     proposer_.set_in_batch(true);
     for (; !queue.empty() && batch->work < commands::kWorkAtOnce; ++batch->work) {
         run_one(*batch, take_first(queue));
@@ -300,6 +304,7 @@ Result<const Record*> Writes::home_of(GroupId id, const PendingWrite& pending) c
         replica->machine.now().state.epoch != pending.epoch) {
         return fail(Errc::kUnknown, "the home of the partition has changed");
     }
+    CHECK(replica->machine.now().mark.at.index >= pending.at.index, "only an applied write counts");
     return &replica->machine.now();
 }
 

@@ -111,6 +111,7 @@ Result<TryResult> evict(LocalReplicas& replicas, Proposer& proposer, const Local
     keys.set_notified(replicas.options().notified());
     for (const Cache::Candidate& each : chosen) {
         const Bytes& key = each.key.name.key;
+        CHECK(state.holds(each.key.name.slot), "no candidate outlasts a split");
         if (replicas.holder_of(id, leading, here.machine.now(), key)) {
             continue;
         }

@@ -90,6 +90,24 @@ Result<std::uint64_t> losers_in(ByteView set) {
     return losers;
 }
 
+// States what active/merger.h promises of every Merged entry. The merger has refused a peer's
+// message that would break any of this.
+void check_merge(const Leading& leading, const Merged& merged, const model::VersionVector& needs) {
+    const Peering& before = leading.active.proposed;
+    const Peering& after = merged.peering ? *merged.peering : before;
+    CHECK(leading.writes.seen().covers(needs), "a write is merged after its causes");
+    if (merged.write != model::Dot{}) {
+        CHECK(!leading.writes.seen().covers(merged.write), "a write is merged once");
+        CHECK(!before.is_busy(), "no write is merged in the middle of a backlog");
+        CHECK(!before.is_outdated, "an outdated branch takes no writes");
+    }
+    CHECK(merged.adds_to_seen.empty() || (before.is_busy() && !after.is_busy()));
+    CHECK(after.collected.covers(before.collected), "what was collected never returns");
+    CHECK(after.is_outdated || !before.is_outdated, "an outdated branch never serves again");
+    CHECK(after.backlog.kept <= after.backlog.first, "no piece is removed before it is merged");
+    CHECK(after.backlog.first <= after.backlog.end, "every replica can decode the entry");
+}
+
 }  // namespace
 
 bool follows_true_time(const GroupState& state, const Request& request) {
@@ -192,6 +210,8 @@ Result<std::optional<TryResult>> Proposer::stamp_step(Leading& leading, const Lo
 // whether entries continue what it has, and whether its log has all its orphans.
 model::EntryHeader Proposer::header_of(const Leading& leading, const GroupState& state,
                                        Hlc at) const {
+    CHECK(state.is_home(), "only a home makes writes");
+    CHECK(!state.sealed || MUTANT(partition_ignores_the_seal), "no write follows a seal");
     const bool spans_regions =
         state.has_branches || (state.is_global && !MUTANT(partition_lets_join_a_lone_log));
     const bool begins_tenure = spans_regions && !leading.writes.has_begun_tenure_ &&
@@ -215,6 +235,12 @@ Result<std::uint64_t> Proposer::append(GroupId id, Leading& leading, Entry& entr
     CHECK(entry.header.hlc > leading.writes.newest() || MUTANT(partition_stamps_go_back),
           "stamps ascend along the log");
     CHECK(entry.header.epoch == leading.tenure.epoch);
+    // A new epoch begins a new tenure, which would know nothing of an entry behind it.
+    CHECK(!leading.proposals.state() || leading.proposals.state()->epoch == leading.tenure.epoch);
+    // What readers were told stays true: the past is closed, and expired keys do not return.
+    CHECK(entry.header.hlc > leading.promises.floor() || MUTANT(partition_stamps_go_back));
+    CHECK(entry.header.hlc >= leading.promises.expired_until() ||
+          MUTANT(partition_gone_keys_return));
     encoded_.clear();
     encoded_.raw(kBundleHead);
     encoded_.nested([&] { encode(entry, encoded_, views); },
@@ -280,6 +306,7 @@ void Proposer::note_pending(GroupId id, Leading& leading, const storage::LogPlac
         if (!key.changed) {
             continue;
         }
+        CHECK(evaluation.state().holds(key.name.slot), "a group writes only keys of its slots");
         leading.reaping.note_expiry(key.reap_at_ms());
         leading.active.note_changed(key, leading.writes.seen_);
         if (key.is_gone()) {
@@ -331,6 +358,7 @@ Result<TryResult> Proposer::finish(GroupId id, Leading& leading, const Request& 
         return pending_write(leading, evaluation.state(), request, 0, std::move(reply));
     }
     expired_ += written.expired;
+    CHECK(!leading.writes.pending_clear(record.mark.at.index), "no write rests on cleared keys");
     const Bytes answer = answer_to_log(id, leading, request.id, reply, has_changes);
     OutcomeView view{.request = request.id,
                      .needs_from = request.needs_from,
@@ -369,6 +397,7 @@ std::optional<TryResult> Proposer::end_transactions(GroupId id, Leading& leading
     if (const auto& intents = record.transactions.intents(); !intents.empty()) {
         waits = TryResult{AwaitLock{intents.begin()->second.first_key()}};
     }
+    CHECK(waits || !LocalReplicas::has_locks(leading, record), "no transaction is left");
     leading.locks.barred_until = waits ? world_.mono_now() + kBarredFor : MonoTime{};
     return waits;
 }
@@ -379,6 +408,7 @@ Result<TryResult> Proposer::clear(GroupId id, Leading& leading, const LocalRepli
                                   const Request& request) {
     CHECK(request.clears.has_value());
     CHECK(leading.writes.clear_index_ <= here.machine.now().mark.at.index, "one Clear at a time");
+    CHECK(!leading.writes.index_of(request.id), "the retry of a Clear waits for its first attempt");
     if (auto waits = end_transactions(id, leading, here.machine.now())) {
         return *std::move(waits);
     }
@@ -405,6 +435,8 @@ Result<PendingWrite> Proposer::append_step(GroupId id, Leading& leading, const A
                                            Hlc at, std::vector<Outcome> outcomes,
                                            const WrittenKeys& written) {
     CHECK(!leading.proposals.state(), "a step goes by the applied state of the group");
+    CHECK(!leading.writes.index_of(attempt), "a step sees what the step before it has done");
+    CHECK(!outcomes.empty(), "every replica can decode the entry");
     const Record& record = store_.find(id)->now();
     Entry entry{.header = header_of(leading, record.state, at),
                 .what = Changes{std::move(outcomes)}};
@@ -433,6 +465,7 @@ Result<PendingWrite> Proposer::append_step(GroupId id, Leading& leading, const A
 Result<raft::Position> Proposer::append_refusals(GroupId id, Leading& leading,
                                                  const LocalReplica& here,
                                                  const std::set<model::ProposalId>& requests) {
+    CHECK(!requests.empty(), "every replica can decode the entry");
     Hlc stamp;
     if (TRY(take_stamps(leading, here, 1, stamp))) {
         return fail(Errc::kRetry, "the clock of the home's leader cannot issue timestamps");
@@ -440,6 +473,7 @@ Result<raft::Position> Proposer::append_refusals(GroupId id, Leading& leading,
     Entry entry{.header = header_of(leading, here.machine.now().state, stamp), .what = Changes()};
     const Bytes refusal = encode_answer(fail(Errc::kOrphaned, "the write is listed as an orphan"));
     for (const model::ProposalId& request : requests) {
+        CHECK(!leading.writes.index_of(request), "a pending request is no orphan");
         std::get<Changes>(entry.what).outcomes.push_back({.request = request, .answer = refusal});
     }
     const raft::Position at{TRY(append(id, leading, entry, {})), leading.tenure.term};
@@ -520,6 +554,7 @@ Result<TryResult> Proposer::try_merged(GroupId id, Hlc above, const MakeMerged& 
         CHECK(added > 0 || std::cmp_less_equal(-added, merged.peering->renewals));
         merged.peering->renewals += added;
     }
+    check_merge(leading, merged, dependencies);
     commands::Written written = TRY(keys.finish());
     merged.outcome.encoded_set = std::move(written.changes);
     merged.outcome.labels = std::move(written.labels);

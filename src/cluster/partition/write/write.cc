@@ -122,6 +122,7 @@ Result<TryResult> Writes::evaluate(Batch& batch, const Request& request, const L
     Leading& leading = batch.leading;
     const GroupState& state = batch.state;
     CHECK(state.is_home());
+    CHECK(state.epoch == leading.tenure.epoch, "a write waits for a new epoch to be applied");
     CHECK(batch.permitted.has_value(), "only a home with permission evaluates a write");
     CHECK(!leading.writes.pending_clear(here.machine.now().mark.at.index));
     const Record& record = here.machine.now();
@@ -142,6 +143,9 @@ Result<TryResult> Writes::evaluate(Batch& batch, const Request& request, const L
     if (auto first = TRY(proposer_.take_stamps(leading, here, stamps_for(request), reply.at))) {
         return *std::move(first);
     }
+    // A cut relies on this: no write that stays may rest on one that goes (regions/follower.cc).
+    CHECK(reply.at > request.context.seen || MUTANT(partition_ignores_what_writers_saw) ||
+          MUTANT(partition_stamps_go_back));
     evaluation.workspace().set_lag(clock_.lag());
     if (state.rules().has_peers) {
         proposer_.begin_active(evaluation, leading, request, reply.at);

@@ -31,6 +31,7 @@ constexpr int kDifferencesMax = 32;
 }  // namespace
 
 void Exchange::Stream::resume_at(std::uint64_t index) {
+    CHECK(index <= sent, "a stream goes back, and never skips what it has not sent");
     sent = taken = index;
     unconfirmed.clear();
     ++round;
@@ -246,6 +247,7 @@ Task<Result<std::vector<Bytes>>> Exchange::next_entries(Way way) {
         if (bytes > kOffersBytes && !entries.empty()) {
             break;  // The last entry read may be very large, and is then sent alone.
         }
+        CHECK(entry.index == std::max(stream->sent, after) + 1, "a stream skips no entry");
         const ByteView body = entry.kind == raft::EntryKind::kNormal ? entry.body.view() : "";
         const auto bundled = CO_TRY(partition::unbundle(body));
         for (const ByteView one : bundled) {
@@ -259,6 +261,7 @@ Task<Result<std::vector<Bytes>>> Exchange::next_entries(Way way) {
         }
         stream->sent = entry.index;
     }
+    CHECK(stream->unconfirmed.empty() || stream->unconfirmed.back().first < stream->sent);
     stream->unconfirmed.emplace_back(stream->sent, std::move(dots));
     co_return entries;
 }
@@ -272,6 +275,7 @@ void Exchange::send(world::Address at, OfferBatch batch) {
 }
 
 Task<void> Exchange::deliver(world::Address at, OfferBatch batch) {
+    CHECK(batch.offers.size() == batch.rounds.size(), "each reply finds its own stream");
     const MonoTime asked_at = parts_.world.mono_now();
     std::vector<GroupId> about(batch.offers.size());
     std::ranges::transform(batch.offers, about.begin(), &Offer::to);
@@ -353,6 +357,7 @@ Task<void> Exchange::send_difference(Way way, VersionVector since) {
 // ---- Receiving
 
 Task<void> Exchange::drain(GroupId group) {
+    CHECK(draining_.contains(group), "one task drains a backlog");
     if (const Result<void> drained = co_await merger_.drain(group); !drained) {
         parts_.world.log().info("backlog_delayed", {{"group", group}, {"why", drained.error()}});
         co_await parts_.world.sleep_for(1s);
