@@ -30,6 +30,7 @@
 //     why a deposed home cannot acknowledge a write    regions/standby_gate.h
 //     the cut after a failover with loss               regions/follower.cc, "The cut"
 //     where and how a retry is recognised              state/remembered.h
+//     locks, intents and decisions                     txn/participant.h
 //     splits, and what they do to a feed               machine/staged.cc, at stage_split()
 //     merging in an active keyspace                    active/merger.h; for expiries, crdt/header.h
 //     timestamps that follow true time                 replica/commit_wait.h

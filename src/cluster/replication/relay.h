@@ -6,7 +6,9 @@
 //
 // Positions are always those of the home's log, in one reign: a home that was on an old disk
 // between two reigns uses positions again. Nothing is durable here: duplicate or late entries
-// change nothing (partition/state/entry.h, Followed). Ages add up along the window.
+// change nothing (partition/state/entry.h, Followed). The asking branch counts its age from when it
+// asked, plus the age of the branch that answers, so a relay never makes data seem fresher than it
+// is.
 //
 // The question:
 //

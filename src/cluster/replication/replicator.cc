@@ -181,7 +181,8 @@ Task<bool> Replicator::round() {
             is_busy = true;
             continue;
         }
-        // Read before anything else: "that is all" must be true of a later moment.
+        // The branch will take this reading of its clock as the time at which it had everything. So
+        // it is read before the parts are packed, and "that is all" is true of a later moment.
         const Moment said = window.said;
         auto batches = co_await pack(at, followers);
         for (Packed& packed : batches) {

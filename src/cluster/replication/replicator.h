@@ -86,8 +86,8 @@ private:
         bool caught_up = false;
         Hlc closed;
         bool is_standby = false;
-        bool is_twin =
-            false;            // It gets the log as a branch does, but its receipts protect nothing.
+        // A twin gets the log as a branch does, but its receipts acknowledge no write.
+        bool is_twin = false;
         MonoTime heard_at{};  // Of its last receipt that agreed with the log, or its copy.
         Hlc acknowledged;     // As last sent to the branch.
         NodeId leader;        // The branch's leader; 0: not known.

@@ -49,7 +49,8 @@ EachCell feeding(auto& walk) {
     };
 }
 
-// That is left of a collection that two regions have emptied between them.
+// Whether the key has a lifetime and no value. That happens if two regions have each removed a part
+// of a collection, so that neither has seen it become empty.
 bool has_only_a_lifetime(const crdt::KeyState& core) {
     const crdt::Header header = crdt::header_of(core);
     return header.newest_setting != model::Dot{} &&
@@ -94,7 +95,8 @@ struct StrayWalk {
     std::vector<model::Op> keys;
 };
 
-// Whether the pieces of a difference lie aside, although their writes have come another way.
+// Whether the branch keeps pieces of an unfinished difference that it no longer needs, because it
+// has caught up with all peers since their sender fell silent.
 bool has_needless_pieces(const ActiveLead& lead, const GroupState& state, MonoTime now) {
     const Peering& peering = lead.proposed;
     return peering.backlog.first < peering.backlog.end && !peering.is_busy() &&
@@ -307,7 +309,8 @@ Task<Result<void>> Collector::remove_strays(GroupId id) {
     }
     const Tenure tenure = before.tenure;
     StrayWalk walk;
-    // It removes all dead elements of a key before it says so.
+    // The dead elements of a key are removed first, and only then the mark that says that it has
+    // some.
     const auto remove_found = [&]() -> Task<Result<void>> {
         co_await world_.sleep_for(kRestAfterStep);
         CO_TRY(co_await upkeep_.reap_each(id, state, std::exchange(walk.elements, {})));

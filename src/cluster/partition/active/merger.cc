@@ -183,8 +183,9 @@ Result<bool> Merger::is_next(Leading& leading, const Origin& peer, const Write& 
     return !leading.active.proposed.is_busy() && seen.covers(write.dependencies);
 }
 
-// kInvalid: it takes more than one entry. A sweep must end before the next merge, or it would no
-// longer know which amounts its deletion has seen.
+// Returns kInvalid if the write does not fit into one entry. Keys whose deleted elements are not
+// all swept yet are put into `unswept`, and nothing is merged. Their sweep must end first, or it
+// would no longer know which amounts the deletion has seen.
 Result<TryResult> Merger::try_merge(GroupId id, const Write& write, std::vector<Bytes>& unswept) {
     const auto make = [&](commands::Workspace& keys, Merged& merged) -> Result<void> {
         for (const storage::KeyChange& change : write.cells.keys) {
@@ -422,7 +423,8 @@ struct DrainStep {
 
 }  // namespace
 
-// Nothing was collected that the peer has not seen, so the newest cells tell it everything.
+// A difference has only the newest version of each cell. That is enough, because a dead cell is
+// collected only after all peers have seen the write that removed it.
 Task<Result<void>> Merger::send_difference(GroupId id, VersionVector since, SendPiece send) {
     const VersionVector until = CO_TRY(status(id)).seen;
     Pieces pieces({.attempt = world_.rng().next(),

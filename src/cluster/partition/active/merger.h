@@ -60,7 +60,8 @@ public:
                       std::optional<MonoTime> asked_at);
     // Whether the branch is paused, and dropping it would lose no writes and no rights.
     bool is_drained(GroupId id);
-    // Stops the branch for good. A deposed leader may err, but cannot commit that.
+    // Stops the branch for good. A deposed leader may wrongly find a peer ahead of it, but it
+    // cannot commit the entry that says so.
     void declare_outdated(GroupId id);
 
     // Merges entries of a peer's log, and waits until that is committed. kOrphaned: the peer is

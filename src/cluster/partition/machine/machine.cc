@@ -100,7 +100,8 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
         past_.forget();
     }
     keys_.note_keys(staged, now_);
-    // A Clear has passed these by, or another leader has replaced their entries.
+    // Pending versions up to here are normally replaced by their applied ones. Any that are left
+    // were dropped by a Clear, or belong to entries that another leader has replaced.
     store_.pool().drop_pending(group_, {after.at.term, after.at.index, time::kHlcMax});
     keys_.note_events(staged, now_);
     past_.keep_from(staged.past_from.value_or(past_.kept_from()));
@@ -115,8 +116,9 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
     CHECK(now_.mark.at == after.at, "the record covers exactly the entries that are applied");
     keys_.note_steps(staged, now_);
     store_.applied().wake_all();
-    // The audit is the last entry (ends_batch()). An inexact replica reports that
-    // (upkeep/upkeep.cc).
+    // An audit is the last entry of its batch (ends_batch()), so the state is now the one to sum
+    // up. A replica whose rows are ahead of its record takes no snapshot, and Upkeep::sum_at() then
+    // says that it has skipped the audit.
     if (staged.audits && now_.is_whole() &&
         (is_exact() || MUTANT(partition_audits_what_is_not_there))) {
         audited_ = Audited{.index = after.at.index,
@@ -195,8 +197,9 @@ Result<Past::Trimmed> StoreMachine::trim(Hlc until) {
     return past_.trim(store_.engine(), rows_, now_, until);
 }
 
-// Writes the record too: names from after the record are noted again from the log, and must not be
-// in the engine before older ones.
+// This writes the record too. After a crash, the entries behind the record are applied again, and
+// their names are noted again. If the engine had some of those names already, versions could be
+// removed out of order (past.h).
 Result<void> StoreMachine::write_past_down() {
     storage::Batch batch;
     if (MUTANT(partition_past_goes_out_of_order)) {
@@ -237,8 +240,9 @@ Task<Result<FrozenState>> StoreMachine::freeze(bool may_be_mixed, world::Share s
     co_return frozen;
 }
 
-// A state with later rows cannot be checked, so it is refused at first. But a leader may be unable
-// to commit, and so to apply the rest, until the member that needs this state has it.
+// A state whose rows are ahead of its record cannot be checked, so save() refuses it at first. But
+// a leader may be unable to commit, and so to apply the rest, until the member that needs this
+// state has it. So once nothing has been applied for a while, the state is saved as it is.
 bool StoreMachine::is_stuck() {
     constexpr Duration kStuckAfter = std::chrono::seconds(3);
     const MonoTime now = store_.world().mono_now();

@@ -33,7 +33,8 @@ void Past::note(Hlc at, std::span<const storage::EncodedChange> changes,
     }
 }
 
-// The chunks of one entry need names that ascend, so `first` counts their pieces.
+// A large transaction fills several chunks with one stamp. Their rows need distinct names in the
+// right order, so the number of the piece is added to `first`.
 void Past::take_noted(Hlc at, std::optional<std::uint64_t> epoch, std::uint64_t piece) {
     const ByteView names = noted_.view();
     CHECK(!names.empty());

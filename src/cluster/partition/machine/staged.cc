@@ -114,7 +114,8 @@ Result<void> Stager::add(const raft::Entry& entry) {
         TRY(read_and_keep(bytes, one));
         TRY(stage(one, entry.index));
     }
-    // An answer of another shape would end in a CHECK, before any checker could see it.
+    // The planted bug swaps only answers of the same shape. Any other swap would trip a CHECK
+    // before a checker could see it.
     const auto shape_of = [](const auto& done) {
         const Result<model::Reply> reply = decode_answer(done.answer);
         return std::pair(done.answer.size(), reply ? reply->answers.size() : 0);
@@ -258,7 +259,9 @@ Result<void> Stager::stage(const Configure& configure, std::uint64_t index) {
         return {};
     }
     if (now.is_home() && now.is_decided() && !configure.state.is_home()) {
-        staged_.followed = Record::Cursor{group_, index};  // It shows what it has until it follows.
+        // A position in its own log keeps the former home readable (Record::is_whole), and continues
+        // no other group's log. So it must join the new home, or take a copy.
+        staged_.followed = Record::Cursor{group_, index};
         staged_.cuts.firm = staged_.seen.newest();
         staged_.cuts.last_closed = {};
     }
@@ -390,8 +393,10 @@ void Stager::stage_new_mode(const GroupState& before) {
     // Merges have added versions with old stamps, so the past before this moment cannot be read as
     // the history of one home.
     begin_past_at(std::max(staged_.seen.newest(), Hlc{1}));
-    // All branches have the same writes, but indexes of their own. So each ends at another stamp,
-    // and takes a copy instead of joining a log. The home's is the greatest, so none has orphans.
+    // All branches have the same writes, but each has built its own indexes, so none may apply the
+    // home's log to its rows. Each therefore ends at a different stamp, which keeps it from joining
+    // that log, and it takes a copy instead. The home's stamp is the greatest, so no branch seems
+    // to have orphans.
     if (next.is_home() || (before.sealed && next.after != Hlc{})) {
         const std::uint64_t place =
             next.is_home() ? kHomeAboveChangeOfMode : before.origin.region.value;
@@ -446,7 +451,9 @@ Result<void> Stager::stage_followed(Skimmed& one) {
         [&](Clear& clear) { return stage(std::move(clear), entry); },
         [&](const Configure& home) {
             edit_state().has_standbys = home.state.has_standbys;
-            if (!staged_.state->is_counted()) {  // On an old disk it has split before it got these.
+            // A branch on an old disk can learn of its split before it gets the writes that came
+            // earlier. Those become firm here, for the reason that stage_split() gives.
+            if (!staged_.state->is_counted()) {
                 staged_.cuts.firm = std::max(staged_.cuts.firm, staged_.seen.newest());
             }
             return Result<void>();

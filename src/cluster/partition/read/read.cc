@@ -53,8 +53,9 @@ void Reads::count(const Basis& basis) {
     counts_.snapshots += basis.need.is_snapshot ? 1 : 0;
 }
 
-// The long way waits for the standbys or for a transaction, and tells the session of a transaction
-// that it has not seen.
+// Whether a key may be shown without a wait. It may not if the standbys lack its last write, if a
+// transaction is writing it, or if one has written it that the session has not seen. read() handles
+// those cases.
 bool Reads::may_show_now(const LocalReplica& here, const Basis& basis, Hlc seen, ByteView key) {
     const Record& record = here.machine.now();
     const bool is_held_back = StandbyGate::holds_reads_back(record.state, basis.need) &&
@@ -66,8 +67,9 @@ bool Reads::may_show_now(const LocalReplica& here, const Basis& basis, Hlc seen,
            here.machine.last_transacted(key) <= seen;
 }
 
-// For a missing key, a counter, a string with a lifetime, and one that is not in the pool. An
-// expired key needs a ceiling, and takes the long way.
+// Serves what the buffer pool does not have as a plain value: a missing key, a counter, a string
+// with a lifetime, or a key that must be loaded. An expired key needs a ceiling, so it is left to
+// read().
 std::optional<model::ValueView> Reads::load_string(const LocalReplica& here, const Basis& basis,
                                                    SlotId slot, ByteView key) {
     const GroupState& state = here.machine.now().state;

@@ -203,7 +203,8 @@ Task<Result<void>> Follower::take_copy(GroupId id, std::uint64_t epoch, Copied p
         CO_TRY(check_has_all_slots(home.state, own.state));
         const auto fork = own.tenures.fork(own.reigns.cutoff(own.seen.newest(), home.reigns),
                                            home.tenures, home.seen.newest());
-        // A late copy lacks writes too, but replaces nothing.
+        // A copy that arrives late also lacks writes of this branch. But the state machine ignores
+        // it, so that is no loss.
         const Result<void> is_listed =
             fork && taken_from(piece.source, own) < piece.index
                 ? check_listed(*leading, {.tip = own.tip(), .cutoff = *fork, .is_forgotten = true})
@@ -222,8 +223,8 @@ Task<Result<void>> Follower::take_copy(GroupId id, std::uint64_t epoch, Copied p
 // ---- Lost writes. A new leader lists everything again, which changes nothing.
 
 Result<void> Follower::check_listed(Leading& leading, const Record& record, const Reigns& home) {
-    // No failover has ended a reign that is later than the home's, so the directory has forgotten
-    // it.
+    // If this branch has a later reign than its home, no failover has ended that reign: the
+    // directory has forgotten it.
     const Loss loss{.tip = record.tip(),
                     .cutoff = record.reigns.cutoff(record.seen.newest(), home),
                     .is_forgotten = record.tip().reign > home.last().epoch};

@@ -14,8 +14,8 @@ inline constexpr Duration kStandbyPermission = std::chrono::seconds(2);
 // What a home tells a branch along with entries of its log. It holds once the branch has them.
 struct HomeStatus {
     std::uint64_t epoch = 0;
-    // The home had no further entries at that time, by the branch's clock. nullopt: it may have
-    // had.
+    // At that time, by the branch's clock, the home had no entries beyond these. nullopt: that is
+    // not known.
     std::optional<MonoTime> current_at = {};
     Hlc closed;        // The home will stamp nothing more up to this.
     Hlc acknowledged;  // All other standbys have the writes up to this.

@@ -54,8 +54,9 @@ public:
 
     // Lets the request list and count keys. The counts are those of the store, and are not copied.
     void allow_listing(const KeyCounts& stored) { stored_counts_ = &stored; }
-    // Whether it has. It then depends on keys that it has not opened, and cannot run at a driver.
-    // So its AwaitLock names no holder (LockWaits).
+    // Whether the request has listed or counted keys. It then depends on keys that it has not
+    // opened, and cannot run at a driver. So its AwaitLock names no holder, which keeps LockWaits
+    // from sending it there.
     [[nodiscard]] bool has_listed() const { return has_listed_; }
 
     // For OBJECT FREQ, which is itself no use of a key.

@@ -94,7 +94,8 @@ public:
     explicit WritesInFlight(const model::VersionVector& applied)
         : seen_(applied), gone_(applied.newest()), removed_(applied.newest()) {}
 
-    // These four cover the applied writes and the pending ones.
+    // seen(), newest(), gone() and removed() cover the pending writes as well as the applied ones.
+    // gone() bounds the last write of each key that no longer exists.
     [[nodiscard]] const model::VersionVector& seen() const { return seen_; }
     [[nodiscard]] Hlc newest() const { return seen_.newest(); }
     [[nodiscard]] const LastWrites& gone() const { return gone_; }

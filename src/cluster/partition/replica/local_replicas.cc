@@ -124,7 +124,9 @@ void LocalReplicas::begin_tenure(Leading& leading, const LocalReplica& here) {
         leading.promises.raise_floor(record.state.after);
     }
     leading.active = {.proposed = record.peering, .compares_until = now + kComparesWithPeersFor};
-    // Capped: stamps may have run far ahead, but the times at which keys were read cannot.
+    // Keys must not expire by an earlier time than an earlier leader has used, so the time begins
+    // at the latest stamp that one may have promised. It is capped, because a wrong clock may have
+    // pushed stamps far ahead, whereas no leader reads keys more than `looks_ahead_max` ahead.
     leading.clock.base_ =
         std::min(std::max({core.stamp_floor(), record.seen.newest(), record.state.after}),
                  Hlc::at(clock_.stamping_wall()).ahead_by(options_.looks_ahead_max));
@@ -255,7 +257,7 @@ Task<void> LocalReplicas::wind_down(std::vector<GroupId> ids, Duration change_ta
     }
 }
 
-// A home is sealed until its successor is decided, however long that takes.
+// A sealed home winds down too, for however long the decision on its successor takes.
 bool LocalReplicas::winds_down(GroupId id) const {
     const Leading* const leading = leading_.find(id);
     const Result<LocalReplica> replica = here(id);

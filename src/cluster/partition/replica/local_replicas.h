@@ -105,11 +105,14 @@ public:
                                       Hlc since);
     // Requests the next ceiling if `moment` is close to the present one, so that no read waits.
     void renew_ceiling(GroupId id, Leading& leading, Hlc ceiling, Hlc moment);
-    // Call before those of these groups that are led here get another leader or home by plan. That
-    // one will begin at the ceiling, so keys and locks would expire early by as much as the ceiling
-    // is ahead. This asks for much less in advance, and returns when the clock has reached
-    // the present ones. Clients are served meanwhile. A ceiling that only a wrong clock explains is
-    // not waited for. It returns earlier by `change_takes`, the time until the successor begins.
+    // Call this before a planned change of the leader or the home. The successor begins its time at
+    // the ceiling, so keys and locks would expire early by as much as the ceiling is ahead of the
+    // clock. So the groups that are led here request their ceilings much less far ahead for a
+    // while, and this returns when the clock has reached the present ones. Clients are served
+    // meanwhile.
+    //
+    // It does not wait for a ceiling that only a wrong clock explains. It returns earlier by
+    // `change_takes`, the time until the successor begins.
     Task<void> wind_down(std::vector<GroupId> ids, Duration change_takes = {});
 
     // Whether any key of the group is locked, or has an intent.

@@ -4,8 +4,10 @@
 //
 //     loose ── step 3 begins ──► firm ── its entry is appended ──► logged ── applied ──► gone
 //
-// An older transaction takes the keys of a loose holder, and so does anyone after kLockLapse. A
-// holder that is not loose waits for no lock, so nothing deadlocks.
+// A holder is *loose* while its attempt still fetches keys, and *firm* once it has begun to prepare
+// or decide (step 3 in txn/messages.h). An older transaction takes the keys of a loose holder, and
+// so does any request that meets them after kLockLapse. A loose holder can thus vanish in any call
+// of LocalReplicas::holder_of(). A firm holder waits for no lock, so nothing deadlocks.
 #pragma once
 
 #include "partition/state/transactions.h"

@@ -151,8 +151,8 @@ void hint_fields(auto& f, Like<Outcome> auto& outcome) {
     }
 }
 
-// This holds for entries, but not for the changes of an intent: release 1.0 leaves the decision in
-// an intent that a cut restores.
+// Only entries are checked for this, and not the changes of an intent. When a cut restores an
+// intent, release 1.0 leaves the stamp of the decision in it, although it has no steps.
 void check_decision(auto& f, const Outcome& outcome) {
     f.check(outcome.decided_at == Hlc{} || !outcome.steps.empty(),
             "only a finish names a decision");

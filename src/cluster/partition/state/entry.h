@@ -99,7 +99,8 @@ struct Outcome {
 
     // Whether its changes are a transaction's. Their stamps are then below that of the entry.
     [[nodiscard]] bool commits() const { return !steps.empty() && steps.front().commits(); }
-    // The rows of a finish have the origin of their decider, which may be new here.
+    // The rows of a finish carry the origin of the decider, which this partition may not have seen
+    // before. Reads of the past go by `seen`, so this adds that origin to it.
     void raise_by_finish(model::VersionVector& seen) const;
 
     bool operator==(const Outcome&) const = default;
@@ -118,7 +119,8 @@ struct OutcomeView {
     ByteView set;  // Encoded, and not checked.
 };
 
-// For Intent::changes. The last one leaves the change set in `encoded_set`, unchecked.
+// These encode and decode Intent::changes. skim_outcome() leaves the change set in `encoded_set`,
+// and does not check it.
 Bytes encode(const Outcome& outcome);
 Result<Outcome> decode_outcome(ByteView bytes, model::SpaceId space);
 Result<Outcome> skim_outcome(ByteView bytes);
@@ -200,7 +202,8 @@ struct Copied {
     bool operator==(const Copied&) const = default;
 };
 
-// A branch has every write up to that stamp (Cuts).
+// Says that the branch has every write of its home up to that stamp. It moves the firm stamp (Cuts
+// in record.h).
 struct Closed {
     Hlc until;
     bool is_last = false;  // Its home is silent.
@@ -242,7 +245,8 @@ struct Entry {
                  Merged, Recounted>
         what;
 
-    // Whether it cannot be taken back, or must not be.
+    // Whether a cut must keep the entry. Only ordinary writes can be undone, and a strong one was
+    // acknowledged as surviving the loss of a region.
     [[nodiscard]] bool is_firm() const;
 
     bool operator==(const Entry&) const = default;

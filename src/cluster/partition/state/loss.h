@@ -10,8 +10,8 @@ namespace distkv::partition {
 struct Loss {
     Tip tip;
     Hlc cutoff;
-    bool is_forgotten =
-        false;  // An old disk has lost them (state/reigns.h), and no failover says so.
+    // The home has lost the writes with an old disk (state/reigns.h), so no failover records it.
+    bool is_forgotten = false;
 
     bool operator==(const Loss&) const = default;
 };
@@ -19,7 +19,8 @@ struct Loss {
 // The incarnation in the id of a request that writes orphans again.
 inline constexpr std::uint64_t kRepairIncarnation = UINT64_MAX;
 
-// Stands for the reign of a forgotten write. The home has its true reign, but not the write.
+// Stands for the reign of a write that the home has lost with an old disk. With its true reign,
+// fate_of() would take the write for present, because the home still knows that reign.
 inline constexpr std::uint64_t kForgottenReign = UINT64_MAX;
 
 struct LostWrite {
@@ -37,6 +38,9 @@ enum class Fate : std::uint8_t {
     kUnsure = 2,   // The home lacks the write, but may have its effect.
 };
 
+// Judges whether the home has a write that another branch holds beyond its cutoff. A client may have
+// sent the same request again after the failover, so a missing stamp alone does not prove a loss.
+// The verdict is kLost only if the home would remember the request, had it run it.
 Fate fate_of(const LostWrite& write, const Record& home);
 
 }  // namespace distkv::partition

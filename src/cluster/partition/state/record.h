@@ -29,8 +29,9 @@
 
 namespace distkv::partition {
 
-// A failover with loss cuts all partitions of a keyspace at one stamp (decision 27). So a branch
-// must be able to take back its latest writes. Cuts is the replicated state that allows this.
+// A failover with loss cuts all partitions of a keyspace at one stamp (regions/follower.cc has the
+// argument). So a branch must be able to take back its latest writes. Cuts is the replicated state
+// that allows this.
 //
 //     varint  firm stamp, last closed stamp; number of cuts, then of each, ascending: epoch, stamp
 
@@ -84,7 +85,9 @@ struct Record {
     Reigns reigns;
     Retries retries;
     Cuts cuts;
-    // The state was loaded with rows of later entries, up to this one (machine.h, is_exact).
+    // If not zero, the state came from a snapshot that had rows of later entries, up to this
+    // position. The rows match the record only once the log is applied that far
+    // (StoreMachine::is_exact).
     raft::Position rows_until;
     Transactions transactions = {};
     Spans spans = {};

@@ -14,7 +14,9 @@
 
 namespace distkv::partition {
 
-// After a change to a mode with one home, that home's newest stamp is this far above the change.
+// When an active partition gets a single home, each branch ends its history at a stamp of its own:
+// the stamp of the change plus the id of its region. The home adds this instead, so that its stamp
+// is the greatest (Stager::stage_new_mode).
 inline constexpr std::uint64_t kHomeAboveChangeOfMode = model::kRegionIdMax + 1;
 
 struct Reign {
@@ -63,7 +65,8 @@ private:
 
 // ---- Tenures
 
-// A tenure ends when any of these changes.
+// A *tenure* is the time during which one replica leads its group in one epoch. It ends when any of
+// these members changes.
 struct Tenure {
     std::uint64_t life = 0;   // Of the replica (multiraft::GroupView::life).
     std::uint64_t term = 0;   // Of Raft.

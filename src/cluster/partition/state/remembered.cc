@@ -291,7 +291,8 @@ void LongReplies::drop_one(Hlc now) {
 }
 
 // The entry of a kept reply may be lost, and another leader may have run the request with another
-// result. The digest rules that out, or else the tenure.
+// result. So a kept reply is returned only if it matches the remembered digest. If the log has no
+// digest, it is returned only in the tenure that made it.
 std::optional<ByteView> LongReplies::find(GroupId group, const Tenure& tenure,
                                           const model::ProposalId& request,
                                           ByteView remembered) const {

@@ -44,7 +44,8 @@
 
 namespace distkv::partition {
 
-// A leader says this before it runs a request, so that attempt has had no effect.
+// The error for a request that Remembered has dropped. A leader returns it before it runs the
+// request, so this attempt has had no effect, although an earlier one may have.
 inline constexpr std::string_view kTooOldToDeduplicate =
     "the request is too old to be deduplicated; it may have been applied";
 

@@ -26,7 +26,8 @@ public:
     Recorder(commands::Source& store, const WantedKeys& wanted, Fetched& fetched)
         : store_(store), wanted_(wanted), fetched_(fetched) {}
 
-    // A trial takes the keys that it does not hold for missing.
+    // A trial (Wanted::trials) may touch keys that the call has not locked. Those appear to be
+    // missing.
     Result<void> core(model::KeyName& name, KeyState& into) override {
         const auto wanted = wanted_.find(name.key);
         if (wanted == wanted_.end()) {

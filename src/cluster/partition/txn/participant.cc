@@ -187,8 +187,9 @@ Result<TryResult> Participant::try_step(const Home& home, const TxnCall& call,
     return TryResult{std::move(pending)};
 }
 
-// The keys were only read. The next write to them must stamp above the transaction, and find the
-// same keys expired. The ceiling promises that for later leaders; where it is too low, an entry.
+// The keys were only read. The next write to them must be stamped above the transaction, and find
+// the same keys expired. This leader ensures that by its floor. Later leaders are bound by the
+// ceiling or by the last write, and if both are too low, an empty entry is logged to bind them.
 Result<TryResult> Participant::confirm(const Home& home, const TxnCall& call,
                                        const Prepare& prepare) {
     const Hlc promised = std::max(prepare.committed_until, prepare.expired_until);
@@ -243,8 +244,9 @@ bool Participant::has_run(GroupId id, const model::ProposalId& request) {
     return !answer || *answer || (*leading)->writes.index_of(request);
 }
 
-// The decision would free them all at once. They go in steps instead, as confirm() lets them go at
-// other owners. No ceiling is needed: under another leader the attempt cannot commit.
+// Frees the locks on keys that a large transaction has only read. The decision would free them all
+// at once, and hold up the reactor, so they go in steps before it. Unlike confirm(), this needs no
+// ceiling: under another leader the attempt cannot commit.
 Task<Result<void>> Participant::free_read_keys(GroupId id, const TxnCall& call, const Hold& hold,
                                                const Decide& decide) {
     CHECK(std::ranges::is_sorted(decide.keys.all, {}, &WrittenKeys::Key::name));

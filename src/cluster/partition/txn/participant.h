@@ -3,6 +3,19 @@
 //
 // Only the leader of the home takes part. A step is answered when the standbys have it, and all
 // that it rests on; only a fetch and an abort do not wait for them.
+//
+// An owner keeps what an attempt has read unchanged, first by a lock and then by an intent. The
+// lock lives in the leader's memory, and is named by a Hold: the term, the epoch and a number. A
+// prepare is accepted only under the Hold of the first fetch, so a lock that was lost and taken
+// again does not pass for the first. The holder keeps the written keys until the intent is applied,
+// so they are never free in between. Every reason to refuse the changes is checked before the
+// intent is logged, because an owner must be able to finish whatever the decider commits.
+//
+// The decider commits only while the attempt has its locks there, and those last until the decision
+// is applied. So if it finds neither locks nor a decision (Inquire), either the attempt can never
+// commit, or all its owners have finished. In both cases an intent that is left may be aborted.
+// Each step is stamped above the step before it, and waits until the standbys have that one, so
+// neither a failover nor a cut keeps a step without its predecessor.
 #pragma once
 
 #include "partition/read/reads.h"

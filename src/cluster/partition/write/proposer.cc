@@ -342,10 +342,11 @@ Result<TryResult> Proposer::finish(GroupId id, Leading& leading, const Request& 
     const Hlc first = reply.at;
     reply.at = evaluation.workspace().writer().dot.hlc;
     const Record& record = store_.find(id)->now();
-    // An earlier attempt may still arrive, and must find this answer remembered. Or it changed
-    // something at a former home, and must not count as an orphan there.
-    // If the request has ended early, another attempt must not run the rest, which its client sends
-    // under a new id.
+    // A request that changed nothing still needs an entry if another attempt at it may exist. That
+    // attempt may yet arrive, and must find this answer remembered. Or it has changed something at
+    // a former home, and must not count as an orphan there. A pipeline that has ended early needs
+    // an entry too: its client sends the rest under a new id, so no other attempt may run that
+    // rest.
     const bool may_be_retry = (request.is_pipeline && reply.answers.size() < request.ops.size()) ||
                               request.is_repeated ||
                               Retries::began_before(request.id, record.reigns.last());
@@ -420,7 +421,9 @@ Result<TryResult> Proposer::clear(GroupId id, Leading& leading, const LocalRepli
     Entry entry{.header = header_of(leading, state, reply.at),
                 .what = Clear{.needs_from = request.needs_from, .answer = encode_answer(reply)}};
     entry.header.proposal = request.id;
-    // The keys that go were written before the Clear. For a missing key it is no write.
+    // A watcher must notice that a key has existed and is gone. All keys that the Clear removes
+    // were written by now, so that is their bound. If there are none, the Clear changes nothing
+    // that a watcher could notice.
     if (here.machine.now().counts.keys > 0 ||
         leading.proposals.last_index() > here.machine.now().mark.at.index) {
         leading.writes.gone_.add_all(leading.writes.newest());

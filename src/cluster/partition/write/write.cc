@@ -87,7 +87,9 @@ Result<TryResult> Writes::check_and_append(Batch& batch, const Request& request,
         TRY(check_serves(replica.machine.now(), &leading->active, request.context,
                          world_.mono_now()));
     } else if (state.rules().has_peers && !leading->active.proposed.is_whole(state)) {
-        // Upkeep is a write too. Peers take one that lacks what they have collected for outdated.
+        // Upkeep writes travel like any others. One from a branch without a copy would not depend
+        // on what the peers have collected, so they would take the branch for outdated
+        // (Merger::is_next).
         return fail(Errc::kRetry, "this region has no copy yet");
     }
     TRY(check_access(state, request));
@@ -172,8 +174,9 @@ Result<TryResult> Writes::evaluate(Batch& batch, const Request& request, const L
         return TryResult{AwaitLock{*key}};  // A transaction's keys are never pending.
     }
     if (!ran && commands::is_failed_step(ran.error())) {
-        return TryResult{
-            NeedsDriver{}};  // It confirms errors. This one may rest on a pending write.
+        // The error may rest on a pending write. The driver confirms what it has read before it
+        // reports an error.
+        return TryResult{NeedsDriver{}};
     }
     static_cast<void>(TRY(ran));
     if (!TRY(stays_in_tick(reply.at, evaluation.workspace().writer().dot.hlc))) {
