@@ -259,8 +259,8 @@ Result<void> Stager::stage(const Configure& configure, std::uint64_t index) {
         return {};
     }
     if (now.is_home() && now.is_decided() && !configure.state.is_home()) {
-        // A position in its own log keeps the former home readable (Record::is_whole), and continues
-        // no other group's log. So it must join the new home, or take a copy.
+        // A position in its own log keeps the former home readable (Record::is_whole), and
+        // continues no other group's log. So it must join the new home, or take a copy.
         staged_.followed = Record::Cursor{group_, index};
         staged_.cuts.firm = staged_.seen.newest();
         staged_.cuts.last_closed = {};

@@ -38,9 +38,9 @@ enum class Fate : std::uint8_t {
     kUnsure = 2,   // The home lacks the write, but may have its effect.
 };
 
-// Judges whether the home has a write that another branch holds beyond its cutoff. A client may have
-// sent the same request again after the failover, so a missing stamp alone does not prove a loss.
-// The verdict is kLost only if the home would remember the request, had it run it.
+// Judges whether the home has a write that another branch holds beyond its cutoff. A client may
+// have sent the same request again after the failover, so a missing stamp alone does not prove a
+// loss. The verdict is kLost only if the home would remember the request, had it run it.
 Fate fate_of(const LostWrite& write, const Record& home);
 
 }  // namespace distkv::partition

@@ -168,6 +168,7 @@ std::optional<TryResult> Participant::lock_all(const Home& home, Locks::Holder& 
             waits = TryResult{AwaitLock{key, *other, holder.age}};
         }
     }
+    CHECK(waits || holder.keys.size() >= fetch.keys.size(), "an attempt reads only locked keys");
     return waits;
 }
 
@@ -210,7 +211,6 @@ Result<TryResult> Participant::try_step(const Home& home, const TxnCall& call, c
     if (auto waits = lock_all(home, *holder, fetch)) {
         return *std::move(waits);
     }
-    CHECK(holder->keys.size() >= fetch.keys.size(), "an attempt reads only locked keys");
     bool has_new_keys = false;
     for (const auto& [key, wanted] : fetch.keys) {
         has_new_keys = has_new_keys || !wanted.has_core;

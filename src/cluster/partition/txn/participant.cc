@@ -170,7 +170,8 @@ Result<TryResult> Participant::try_step(const Home& home, const TxnCall& call,
     if (auto waits = TRY(check_room(home, prepare.needs_room, bytes))) {
         return *std::move(waits);
     }
-    // Eviction frees the lapsed locks of the keys that it looks at, and may have removed such a key.
+    // Eviction frees the lapsed locks of the keys that it looks at. So `holder` may be gone by now,
+    // and one of its keys too.
     if (home.leading.locks.find(call.attempt) == nullptr) {
         return ending(reply, Status::kLost);
     }
