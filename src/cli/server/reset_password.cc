@@ -6,6 +6,7 @@
 
 #include <ostream>
 
+#include "admin/secrets/trust.h"
 #include "base/digits.h"
 #include "cli/arguments.h"
 #include "node/joining/identity.h"
@@ -56,13 +57,17 @@ Task<Result<std::string>> reset(service::Service& service, std::string name) {
     const std::vector<std::string> rules{"on", "resetpass", ">" + password};
     model::SettingChange change = admin::change_from(service.users().known().settings,
                                                      Bytes(access::kUserSetting) + name, "");
+    std::vector<model::SettingChange> changes;
+    if (!account->user.is_enabled) {
+        service.users().end_former_tokens(name, changes);
+    }
     const auto apply = [user = account->user, rules] {
         return access::with_rules(user, rules, os::random_secret());
     };
     change.text = access::to_setting(CO_TRY(co_await service::compute(service.world(), apply)));
     service.audit().note({service::AuditEntry::kAct, "", fmt::format("local uid {}", ::geteuid()),
                           "reset-password", name});
-    std::vector<model::SettingChange> changes{std::move(change)};
+    changes.push_back(std::move(change));
     CO_TRY(co_await service.cluster().change_settings(std::move(changes), budget));
     service.note_change("", fmt::format("the password of user {} was reset at node {}", name,
                                         service.world().node()));

@@ -25,6 +25,12 @@ inline constexpr ByteView kFormerKeysSetting = "access:key:former";
 // Counts the revoked certificates of users. A change ends all logins that a certificate has given.
 inline constexpr ByteView kRevocationsSetting = "access:revocations";
 
+// A user's name follows. The text changes whenever that user is turned on again. Login tokens are
+// bound to it, so those from before stay ended.
+inline constexpr ByteView kEnabledSetting = "access:enabled:";
+// Exists while a deleted user may have tokens that have not expired. It has kExpiringPrefix.
+inline constexpr ByteView kDeletionSetting = "access:until:deleted:user";
+
 // The text of a setting with this prefix begins with a stamp's word and a space. It is removed
 // after that moment.
 inline constexpr ByteView kExpiringPrefix = "access:until:";

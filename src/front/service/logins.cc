@@ -41,10 +41,12 @@ LoginToken token_in(const access::Signer& signer, ByteView text) {
 
 // The signer must be of `settings`.
 Bytes digest_of_proof(const access::Signer& signer, const model::SharedSettings& settings,
-                      const std::string& proof) {
+                      const std::string& user, const std::string& proof) {
+    const ByteView enabled = settings.text_of(Bytes(access::kEnabledSetting) + user);
     const ByteView revocations =
         proof == Account::kCertificate ? settings.text_of(access::kRevocationsSetting) : "";
-    return signer.digest(Purpose::kInternal, fmt::format("proof {}{}", proof, revocations));
+    return signer.digest(Purpose::kInternal,
+                         fmt::format("proof {}{}{}", enabled, proof, revocations));
 }
 
 // A token is identified by its expiry. This setting lists the expiries of a user's ended tokens,
@@ -76,7 +78,7 @@ bool stands_for(const Users& users, ByteView text, const std::string& proof) {
     const access::Signer signer = users.signer().of(Purpose::kLogin, text);
     const LoginToken token = token_in(signer, text);
     return !has_logged_out(settings, token) &&
-           digest_of_proof(signer, settings, proof) == token.proof;
+           digest_of_proof(signer, settings, token.user, proof) == token.proof;
 }
 
 // Returns the hash that matches the password, or an empty text. A user that does not exist takes as
@@ -255,10 +257,10 @@ std::string Logins::token_for(const Login& login) {
     // The random counter tells two tokens of the same moment apart.
     const Hlc expires{cluster_.now().ahead_by(kTokenLasts).word ^
                       world_.rng().below(Hlc::kCounterMax)};
-    const LoginToken token{
-        .user = login.user().name,
-        .expires = expires,
-        .proof = digest_of_proof(signer, users_.known().settings, login.proof())};
+    const LoginToken token{.user = login.user().name,
+                           .expires = expires,
+                           .proof = digest_of_proof(signer, users_.known().settings,
+                                                    login.user().name, login.proof())};
     return signer.sign(Purpose::kLogin, base::to_bytes(token, kLoginTokenFields));
 }
 

@@ -46,6 +46,32 @@ TEST(Logins, ATokenEndsWithItsTimeAndEverythingWithItsPassword) {
     });
 }
 
+TEST(Logins, ATokenStaysEndedWhenItsUserReturns) {
+    tell<Entrance>([](Entrance& it) -> Task<void> {
+        const auto new_token = [&it] {
+            return it.logins.token_for(it.logins.by_connection("app", "host:1").value());
+        };
+        co_await it.set_rules({"on"});
+        std::vector<std::string> ended;
+        for (const bool deletes : {false, false, true, true}) {
+            ended.push_back(new_token());
+            co_await it.set_rules({"on", "+get"});
+            EXPECT_TRUE(it.logins.by_token(ended.back(), "host:1"));
+            if (deletes) {
+                const Login manager = it.logins.by_connection("", "host:1").value();
+                std::vector<std::string> names{"app"};
+                EXPECT_TRUE(co_await it.users.remove(manager, std::move(names), it.budget()));
+            } else {
+                co_await it.set_rules({"off"});
+            }
+            co_await it.set_rules({"on"});
+            for (const std::string& token : ended) {
+                EXPECT_FALSE(it.logins.by_token(token, "host:1"));
+            }
+        }
+    });
+}
+
 // Such a request may have been sent to a node that was cut off, long after the revocation.
 TEST(Logins, ARequestThatHasWaitedChangesNoUserWithAnEndedTokenOrCertificate) {
     tell<Entrance>([](Entrance& it) -> Task<void> {

@@ -1,5 +1,6 @@
 #include "service/users.h"
 
+#include "service/logins.h"
 #include "world/deadline.h"
 
 namespace distkv::service {
@@ -370,6 +371,18 @@ SettingChange Users::unchanged(ByteView name) const {
     return change;
 }
 
+// The number of settings is limited, so a new user gets one only if its name may have tokens. A
+// node of release 1.0 would not know the setting, and would refuse the tokens that are bound to it.
+void Users::end_former_tokens(ByteView name, std::vector<SettingChange>& changes) const {
+    const model::SharedSettings& settings = known_.settings;
+    if (cluster_.facts().feature_level >= model::kFeatureLevel2 &&
+        (settings.texts.contains(setting_of_user(name)) ||
+         settings.texts.contains(access::kDeletionSetting))) {
+        changes.push_back({.name = Bytes(access::kEnabledSetting).append(name),
+                           .text = std::to_string(settings.version)});
+    }
+}
+
 // Catches up with the directory. Returns unchanged() for the caller, if that has kept its rights.
 Task<Result<SettingChange>> Users::confirm(const Login& by, std::uint64_t rights_version,
                                            time::Budget budget) {
@@ -402,6 +415,9 @@ Task<Result<void>> Users::set(const Login& by, std::string name, std::vector<std
             change = {.name = change.name, .text = change.text};
         }
         std::vector<SettingChange> changes{std::move(caller), std::move(change)};
+        if (user.is_enabled && !before.is_enabled) {
+            end_former_tokens(name, changes);
+        }
         if (!is_manager(user)) {
             changes.push_back(CO_TRY(keep_manager_but({&name, 1})));
         }
@@ -421,12 +437,19 @@ Task<Result<std::size_t>> Users::remove(const Login& by, std::vector<std::string
         SettingChange caller = CO_TRY(co_await confirm(by, rights_version, budget));
         SettingChange manager = CO_TRY(keep_manager_but(names));
         std::vector<SettingChange> changes{std::move(caller), std::move(manager)};
+        std::size_t count = 0;
         for (const User* user : all()) {
             if (std::ranges::count(names, user->name) > 0) {
                 changes.push_back({.name = setting_of_user(user->name)});
+                changes.push_back({.name = Bytes(access::kEnabledSetting) + user->name});
+                ++count;
             }
         }
-        const std::size_t count = changes.size() - 2;
+        if (count > 0 && cluster_.facts().feature_level >= model::kFeatureLevel2) {
+            // A node that hears of the deletion late gives out tokens until then.
+            const Hlc until = cluster_.now().ahead_by(2 * Logins::kTokenLasts);
+            changes.push_back({Bytes(access::kDeletionSetting), fmt::format("{} ", until.word)});
+        }
         const Result<void> done = co_await cluster_.change_settings(std::move(changes), budget);
         if (done || done.error().code != Errc::kNotFound) {
             follow();

@@ -165,6 +165,9 @@ public:
     // Returns how many there were.
     Task<Result<std::size_t>> remove(const Login& by, std::vector<std::string> names,
                                      time::Budget budget);
+    // Call it with the changes that turn on a user who is off, or that create one. It adds what
+    // keeps the earlier login tokens of that name from holding again.
+    void end_former_tokens(ByteView name, std::vector<model::SettingChange>& changes) const;
 
     std::function<void()> on_change = [] {};
     // Whether the node is asking its peers for their users. Only then does it accept their answers.

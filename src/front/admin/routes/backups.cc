@@ -171,6 +171,13 @@ Task<Result<SharedAdded>> add_shared(const Parts& parts, NoFields /*request*/, C
             }
         }
         done.added = command.changes.size();
+        for (std::size_t i = 0; i < done.added; ++i) {
+            if (const std::string name = command.changes[i].name;
+                name.starts_with(access::kUserSetting)) {
+                parts.service.users().end_former_tokens(name.substr(access::kUserSetting.size()),
+                                                        command.changes);
+            }
+        }
         return command.changes.empty() ? Commands() : Commands{std::move(command)};
     }));
     co_return done;
