@@ -530,6 +530,10 @@ def start_family(node):
 def children(stack, folder):
     node, = start_nodes(stack, 1)
     client = start_family(node)
+    for script in ("redis.call('keys', '*')",
+                   "redis.call('get', 'a'), redis.call('get', 'b'), redis.call('dbsize')"):
+        expect("a script gets no list that lacks the children",
+               "with children" in client.ask(["EVAL", f"return {{{script}}}", "0"]))
     whole = dump(node, "shop")
     backup = f"backup run {folder} --keyspace shop --region {only_region(node)}"
     done(backup, node)

@@ -494,9 +494,13 @@ void Attempt::prepare_start() {
 }
 
 // An only partition lists its keys itself, and serializably. A COMMIT must give the answers that
-// its snapshot gave, and that has listed nothing.
+// its snapshot gave, and that has listed nothing. The pages of a parent lack its children's keys.
 bool Attempt::lists_by_pages(const Member& member) const {
-    return options_.partitions.size() > 1 && !member.request.replay;
+    if (options_.partitions.size() == 1 || member.request.replay) {
+        return false;
+    }
+    const auto here = parts_.partitions.replicas.here(group_);
+    return !here || here->machine.now().state.prefixes.ceded.empty();
 }
 
 // Also finds out whether the request is large.

@@ -54,8 +54,8 @@ Result<void> WholeKeys::element(const model::KeyName& name, crdt::Tag tag, ByteV
 std::unexpected<Error> cannot_list_keys() {
     return fail(Errc::kInvalid,
                 "ERR scripts and MULTI cannot list or count keys after BEGIN or ASOF, in a "
-                "snapshot, or in an active keyspace of several partitions, and MULTI cannot "
-                "in a keyspace with children; send the command alone");
+                "snapshot, in an active keyspace of several partitions, or in a keyspace with "
+                "children; send the command alone");
 }
 
 }  // namespace distkv::commands

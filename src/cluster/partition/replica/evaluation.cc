@@ -238,7 +238,8 @@ KeyCounts Evaluation::adds() {
 
 Result<void> Evaluation::begin_listing() {
     const bool has_all = state_.holds({0}) && state_.holds({model::kSlots - 1});
-    if (stored_counts_ == nullptr || (!has_all && !state_.rules().has_transactions)) {
+    if (stored_counts_ == nullptr || !state_.prefixes.ceded.empty() ||
+        (!has_all && !state_.rules().has_transactions)) {
         return commands::cannot_list_keys();
     }
     if (!has_all) {  // A driver asks all partitions (txn/key_pages.h).
