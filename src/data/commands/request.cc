@@ -105,10 +105,10 @@ Result<void> run_request(Workspace& keys, const model::Request& request, std::ui
     }
     // COMMIT replays the commands at the time of their snapshot, so that they give the same
     // replies. That is safe because all their keys are watched: none has changed or expired since.
-    const Hlc now = keys.now();
+    keys.commit_time() = keys.now();
     keys.set_now(request.replay->as_of);
     Result<void> ran = run_all(keys, request.ops, request.replay->seed, reply, std::nullopt);
-    keys.set_now(now);
+    keys.set_now(std::exchange(keys.commit_time(), {}));
     return ran;
 }
 

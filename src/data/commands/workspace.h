@@ -129,6 +129,8 @@ public:
     // For a request that runs in steps, and so has higher limits.
     void set_large() { spent_by_scripts_.is_large = true; }
     void set_now(Hlc now) { now_ = now; }
+    // A COMMIT runs its commands as of their BEGIN. Meanwhile this is the true time, and else 0.
+    [[nodiscard]] Hlc& commit_time() { return commit_time_; }
     // Says that `now` may be this far behind the true time, as on a node that cannot check its
     // clock. New lifetimes are lengthened by the lag, and a key that may already have expired can
     // only be replaced or deleted.
@@ -275,6 +277,7 @@ private:
     std::map<Bytes, OpenKey, std::less<>> keys_;
     OpenKey* last_opened_ = nullptr;  // A command asks for its key several times.
     Hlc now_;
+    Hlc commit_time_;
     std::int64_t lag_ms_ = 0;
     std::uint64_t feature_level_ = model::kFeatureLevelKnown;
     Hlc first_;

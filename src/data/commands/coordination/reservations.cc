@@ -4,6 +4,7 @@
 #include "commands/collections/ordered.h"
 #include "commands/coordination/stock.h"
 #include "commands/families.h"
+#include "model/request.h"
 
 namespace distkv::commands {
 
@@ -118,6 +119,11 @@ Result<void> end_reservation(Invocation& call) {
         id.size() > kReservationIdBytesMax ? std::nullopt : TRY(stock.find(id));
     if (!found) {
         return refuse("NOTFOUND the stock has no reservation {}", in_quotes(id));
+    }
+    // A reservation expires without a write, so the watched keys of a COMMIT do not show that.
+    if (kWanted == Reservation::State::kCommitted && found->state == Reservation::State::kHeld &&
+        found->ends_ms <= call.keys.commit_time().micros() / 1000) {
+        return call.keys.spoil(model::conflict("a reservation has expired since it began").error());
     }
     const bool has_expired = found->state == Reservation::State::kExpired;
     const bool is_late = has_expired && kWanted == Reservation::State::kCommitted;

@@ -39,6 +39,18 @@ TEST(Promises, ACommitRevivesNoFieldThatHasExpired) {
     });
 }
 
+TEST(Promises, ACommitSellsNoReservationThatHasExpired) {
+    talk([](Talk& talk) -> Task<void> {
+        co_await talk.say(0, "RESERVATION STOCK s 2, RESERVE s late 1 EX 1, RESERVE s timely 1");
+        EXPECT_EQ(co_await talk.say(0, "BEGIN, RESERVATION COMMIT s late"), "OK");
+        co_await talk.world.sleep_for(3s);
+        EXPECT_SAYS(co_await talk.say(1, "RESERVATION SHOW s late"), "expired");
+        EXPECT_SAYS(co_await talk.say(0, "COMMIT"), "a reservation has expired");
+        EXPECT_SAYS(co_await talk.say(1, "RESERVATION SHOW s late"), "expired");
+        EXPECT_EQ(co_await talk.say(0, "BEGIN, RESERVATION COMMIT s timely, COMMIT"), "OK");
+    });
+}
+
 TEST(Promises, AScriptThatOnlyReadsSeesAcknowledgedWrites) {
     ThreeNodes planet(1, 120s, three_continents(), true);
     visit_from(planet, 3, 3, [&](Visitor& tokyo) -> Task<void> {
