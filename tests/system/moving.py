@@ -117,6 +117,7 @@ def copies_once(scene):
     has("another database is refused", scene.distkv(f"import {good} --into file"), "in database 3")
     for what, damaged, error in (
             ("a changed byte", rdb.replace(b"redis-bits", b"redis-bats"), "checksum is wrong"),
+            ("a file without a checksum", rdb[:-8] + bytes(8), "add --no-checksum"),
             ("half a file", rdb[:len(rdb) // 2], "ends too early"),
             ("an unknown type", rdb[:-9] + b"\x63\x01k" + rdb[-9:], "key 'k': it has type 99")):
         bad.write_bytes(damaged)
@@ -133,6 +134,17 @@ def copies_once(scene):
     has("--follow needs PSYNC", scene.distkv(f"import {url} --into scan --follow"), "needs PSYNC")
     has("others can do without", scene.distkv(f"import {url} --into scan"), "key by key")
     scene.is_equal("it is equal", redis, "scan")
+
+
+def lacks_a_checksum(scene):
+    port, redis = scene.redis("--rdbchecksum", "no")
+    for words in ("SET k v", "SAVE"):
+        redis.ask(words.split())
+    has("a file without a checksum is taken on request",
+        scene.distkv(f"import {scene.folder}/{port}.rdb --into unchecked --no-checksum"), "copied 1 key.")
+    importer = scene.begin(f"import redis://127.0.0.1:{port} --into fresh")
+    expect("such a server is imported", importer.wait(PATIENCE) == 0)
+    has("with a warning", importer.said(), "rdbchecksum no")
 
 
 def follows(scene):
@@ -397,6 +409,6 @@ if __name__ == "__main__":
             small, large = peak_of_import(staged, 200), peak_of_import(staged, 2000)
             expect(f"2 GB take {large:.0f} MiB, and 200 MB {small:.0f}", large < 1.25 * small)
         else:
-            for part in (copies_once, follows, starts_over, claims_only_what_is_equal,
+            for part in (copies_once, lacks_a_checksum, follows, starts_over, claims_only_what_is_equal,
                          meets_changes_of_its_keyspace, ignores_a_cached_count, uses_tls, exports):
                 part(staged)

@@ -26,6 +26,7 @@ struct ImportOptions {
     std::string into;
     std::optional<std::string> database;
     bool follows = false;
+    bool may_lack_checksum = false;
     std::string password_file;
     std::string ca;
 
@@ -123,21 +124,22 @@ Result<void> check_import(ImportOptions& options, LoginOptions& login) {
                : fail(Errc::kInvalid, "the source's database must be a number");
 }
 
-Task<Result<migrate::Imported>> import_rdb(const migrate::Import& import, std::string path) {
-    std::ifstream file(path, std::ios::binary | std::ios::ate);
+Task<Result<migrate::Imported>> import_rdb(const migrate::Import& import,
+                                           const ImportOptions& options) {
+    std::ifstream file(options.source, std::ios::binary | std::ios::ate);
     const auto read = [&](std::uint64_t offset) -> Result<Bytes> {
         Bytes bytes(kRdbReadBytes, '\0');
         file.clear();
         file.seekg(static_cast<std::streamoff>(offset));
         file.read(bytes.data(), std::ssize(bytes));
         if (file.fail() && !file.eof()) {
-            return fail(Errc::kInvalid, "cannot read " + path);
+            return fail(Errc::kInvalid, "cannot read " + options.source);
         }
         bytes.resize(file.gcount());
         return bytes;
     };
-    co_return co_await migrate::import_file(import,
-                                            {static_cast<std::uint64_t>(file.tellg()), read});
+    const auto bytes = static_cast<std::uint64_t>(file.tellg());
+    co_return co_await migrate::import_file(import, {bytes, read, options.may_lack_checksum});
 }
 
 Task<Result<std::string>> only_closed_keyspace(const AdminClient& client) {
@@ -196,7 +198,7 @@ Task<Result<void>> move_in(const AdminClient& client, const ImportOptions& optio
     const migrate::Keyspace into = keyspace_to_move(client, options.into);
     MoveProgress progress(output);
     const migrate::Import import{into, options.chosen, progress.report()};
-    auto importing = !options.server   ? import_rdb(import, options.source)
+    auto importing = !options.server   ? import_rdb(import, options)
                      : options.follows ? migrate::import_and_follow(import, *options.server)
                                        : migrate::import_once(import, *options.server);
     const migrate::Imported done = CO_TRY(co_await std::move(importing));
@@ -270,6 +272,7 @@ void add_migrate_verbs(AdminVerbs& verbs) {
         .option({"--into", "NAME"}, in.into, "The keyspace")
         .option({"--db", "N"}, in.database, "The source's database, if it uses others than 0")
         .flag("--follow", in.follows, "Follow the source's writes until `distkv import finish`")
+        .flag("--no-checksum", in.may_lack_checksum, "Accept an RDB file that has no checksum")
         .option({"--source-password-file", "FILE"}, in.password_file, "Has the source's password")
         .option({"--source-ca", "FILE"}, in.ca, "The source's authority (default: the system's)")
         .check([&in, &verbs] { return check_import(in, verbs.login()); });

@@ -36,6 +36,11 @@ Result<std::uint64_t> check_file(const Import& import, const RdbFile& file, RdbR
     if (offset - reader.rest().size() != file.bytes) {
         return damaged_rdb("more follows its end; of an append-only file, import the server");
     }
+    if (!reader.has_checksum() && !file.may_lack_checksum) {
+        return fail(Errc::kInvalid,
+                    "the RDB has no checksum, so damage would go unnoticed; save it with "
+                    "`rdbchecksum yes`, or add --no-checksum to take it as it is");
+    }
     return counts.keys;
 }
 
@@ -79,7 +84,14 @@ Task<Result<Words>> load_shard(const Import& import, Shards& shards, std::size_t
         CO_TRY(co_await load.begin(shards.keys_in(load.note().database)));
     }
     if (answer) {
-        co_return CO_TRY(co_await load_rdb(link, shards.masters[i], load)).libraries();
+        const RdbReader read = CO_TRY(co_await load_rdb(link, shards.masters[i], load));
+        // A snapshot that was made just now has had no time to rot, so this is no refusal.
+        if (!read.has_checksum()) {
+            import.report.say(
+                "The source has `rdbchecksum no`, so damage on its disk or on the way would go "
+                "unnoticed. An import with --follow compares every key.");
+        }
+        co_return read.libraries();
     }
     CO_TRY(co_await load_by_scan(shards.sources[i], load));
     co_return libraries;

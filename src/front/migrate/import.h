@@ -25,6 +25,7 @@ struct RdbFile {
     std::uint64_t bytes = 0;
     // Returns some bytes from that offset on; none at the end.
     std::function<Result<Bytes>(std::uint64_t offset)> read;
+    bool may_lack_checksum = false;
 };
 
 // Checks the whole file before it changes anything.

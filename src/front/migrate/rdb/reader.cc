@@ -166,7 +166,8 @@ Result<void> RdbReader::read_dump_version(RdbInput& in) {
 Result<void> RdbReader::read_checksum(RdbInput& in) {
     const std::uint64_t said = TRY(in.little(8));
     step_ = nullptr;
-    return said == crc_ || said == 0 ? Done() : damaged_rdb("its checksum is wrong");
+    has_checksum_ = said != 0;
+    return said == crc_ || !has_checksum_ ? Done() : damaged_rdb("its checksum is wrong");
 }
 
 Result<void> RdbReader::begin_key(std::uint64_t form, Bytes key) {

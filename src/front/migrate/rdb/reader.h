@@ -30,6 +30,8 @@ public:
     Result<std::optional<model::Change>> next();
 
     [[nodiscard]] bool is_done() const { return step_ == nullptr && ready_.empty(); }
+    // Known once it is done. Without a checksum, a damaged key or value may have passed.
+    [[nodiscard]] bool has_checksum() const { return has_checksum_; }
     [[nodiscard]] ByteView rest() const { return buffer_.view(); }      // What follows the end.
     [[nodiscard]] std::uint64_t database() const { return database_; }  // Of the last change.
     [[nodiscard]] const std::vector<Bytes>& libraries() const { return libraries_; }
