@@ -10,10 +10,15 @@ import os
 import pathlib
 import random
 import re
+import select
 import signal
+import socket
+import socketserver
 import subprocess
 import sys
 import tempfile
+import threading
+import urllib.request
 
 from real_nodes import (PATIENCE, PROGRAM, distkv, expect, found_with_partitions, free_ports, http, is_free,
                         must, says, start_nodes, start_regions, wait)
@@ -247,6 +252,30 @@ def claims_only_what_is_equal(scene):
     has("it finishes", scene.distkv("import finish --into twice"), "equals its source")
 
 
+def is_emptied_at_its_end(scene):
+    """The request of a replaced import empties the keyspace just before its successor opens it."""
+    port, redis = scene.redis()
+    redis.ask("SET k v".split())
+    late = [urllib.request.Request(f"http://127.0.0.1:{scene.node.http}/v1/copies/emptied", method="DELETE")]
+
+    class Relay(socketserver.BaseRequestHandler):
+        def handle(self):
+            with socket.create_connection(("127.0.0.1", scene.node.http)) as far:
+                other = {far: self.request, self.request: far}
+                while piece := (side := select.select(other, [], [])[0][0]).recv(1 << 16):
+                    if late and side is not far and b"/emptied/access" in piece:
+                        urllib.request.urlopen(late.pop(), timeout=PATIENCE).close()
+                    other[side].sendall(piece)
+
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay) as relay:
+        threading.Thread(target=relay.serve_forever, daemon=True).start()
+        said = says(relay.server_address[1], f"import redis://127.0.0.1:{port} --into emptied")
+        relay.shutdown()
+    has("an import that was emptied at its end fails", said, "was emptied by another import")
+    has("and clients are refused", connect(scene.node.resp, "emptied").ask(["GET", "k"]), "LOADING")
+    scene.distkv("keyspace drop emptied --yes")
+
+
 def meets_changes_of_its_keyspace(scene):
     port, redis = scene.redis()
     redis.ask("MSET a 1 old:b 2".split())
@@ -410,5 +439,6 @@ if __name__ == "__main__":
             expect(f"2 GB take {large:.0f} MiB, and 200 MB {small:.0f}", large < 1.25 * small)
         else:
             for part in (copies_once, lacks_a_checksum, follows, starts_over, claims_only_what_is_equal,
-                         meets_changes_of_its_keyspace, ignores_a_cached_count, uses_tls, exports):
+                         is_emptied_at_its_end, meets_changes_of_its_keyspace, ignores_a_cached_count,
+                         uses_tls, exports):
                 part(staged)

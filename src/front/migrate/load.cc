@@ -256,15 +256,30 @@ Task<Result<void>> Load::check_whole() {
 
 // The note comes first: afterwards none can be written, and no later import may take these keys
 // for leftovers.
+//
+// A replaced import that was paused after its last check may empty the keyspace at any time, and
+// this may be the replaced one. Only a closed keyspace can be emptied. So the last check is made
+// while it is read-only, and what that check finds still holds when clients begin to write.
 Task<Result<void>> Load::open_keyspace() {
     CO_TRY(co_await reach({}));
     CO_TRY(co_await check_not_replaced());
     CO_TRY(co_await check_whole());
     note_.stage = Note::Stage::kIsDone;
     CO_TRY(co_await write_note(import_.into, note_));
-    if (const Result<void> opened = co_await import_.into.set_access("readwrite"); !opened) {
+    Result<void> opened = co_await import_.into.set_access("readonly");
+    if (opened && !CO_TRY(co_await has_reached(note_.cursor))) {
+        CO_TRY(co_await import_.into.set_access("closed"));
         co_return fail(Errc::kInvalid,
-                       "all is imported, but the keyspace may still be closed ({}); "
+                       "keyspace '{}' was emptied by another import, or has lost writes in a "
+                       "failover, so it stays closed; end other imports, drop it, and import again",
+                       import_.into.name());
+    }
+    if (opened) {
+        opened = co_await import_.into.set_access("readwrite");
+    }
+    if (!opened) {
+        co_return fail(Errc::kInvalid,
+                       "all is imported, but the keyspace may not be open yet ({}); "
                        "run `distkv keyspace set {} access=readwrite`",
                        opened.error().detail, import_.into.name());
     }
