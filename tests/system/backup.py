@@ -769,6 +769,29 @@ def pinned(stack, folder):
            tried(f"restore {folder / 'place'} --keyspace eu --as wide", node).get("error", ""))
 
 
+def pinned_later(stack, folder):
+    """Each keyspace is pinned after the moment that is restored."""
+    (node,), (new,) = start_nodes(stack, 1), start_nodes(stack, 1)
+    region = only_region(node)
+
+    def expect_pin(what, name, where):
+        done(f"restore {folder} --keyspace {name} --as {name}-then --moment {moments[name]}", where)
+        expect(f"a restore keeps the pin that {what} knows",
+               f"allow={region}" in settings_of(where, f"{name}-then"))
+
+    moments = {}
+    for name in "living", "saved", "skipped":
+        distkv(at(node), f"keyspace create {name} partitions=1")
+        moments[name] = done(f"backup run {folder} --keyspace {name}", node)["keyspaces"][0]["until"]
+        distkv(at(node), f"keyspace set {name} regions={region} allow={region} --yes")
+    distkv(at(node), "keyspace rename living renamed")
+    expect_pin("the cluster", "living", node)
+    done(f"backup run {folder} --keyspace saved --region {region}", node)
+    expect_pin("a later backup", "saved", new)
+    done(f"backup run {folder} --skip-pinned", node)
+    expect_pin("the backup of the cluster", "skipped", new)
+
+
 def s3(stack, folder):
     plain, tls = start_seaweed(stack, folder)
 
@@ -838,7 +861,8 @@ def memory(stack, folder):
 CASES = {case.__name__: case for case in (
     under_load, killed, archived, whole_cluster, older_cluster, omitted, children, renamed, child_elsewhere,
     swapped_children, swapped_families, swapped_after_take_over, swapped_and_pruned,
-    exported_children, damaged_stream, second_place, shared_place, changing_mode, pinned, s3, memory)}
+    exported_children, damaged_stream, second_place, shared_place, changing_mode, pinned, pinned_later,
+    s3, memory)}
 
 
 def main():

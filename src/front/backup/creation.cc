@@ -100,13 +100,30 @@ Task<Result<void>> check_lone_child(admin::Calls& calls, std::string name,
                    admin::value_in(settings, "allow"));
 }
 
+Task<Result<std::optional<std::string>>> present_pin(admin::Calls& calls, std::string identity) {
+    const auto status = co_await calls.ask(admin::kClusterStatus, {});
+    if (!status && status.error().code == Errc::kInvalid) {
+        co_return std::nullopt;
+    }
+    const std::string cluster = CO_TRY(status).cluster.id;
+    const admin::KeyspaceList list = CO_TRY(co_await calls.ask(admin::kListKeyspaces, {false}));
+    for (const admin::KeyspaceInfo& one : list.keyspaces) {
+        if (one.id && identity_of(cluster, *one.id) == identity) {
+            std::string allow = one.policy.text("allow");
+            std::erase(allow, ' ');
+            co_return allow;
+        }
+    }
+    co_return std::nullopt;
+}
+
 // A cluster that has no region of the backup's pin has other names for them. There, any pin that
 // the operator has set will do.
 Task<Result<void>> check_pin_holds(admin::Calls& calls, std::string name, admin::Settings present,
                                    admin::Settings saved) {
     const std::string allow = admin::value_in(present, "allow");
     const std::string pin = admin::value_in(saved, "allow");
-    if (pin.empty() || pin == "any") {
+    if (!is_pin(pin)) {
         co_return Result<void>();
     }
     const admin::RegionList all = CO_TRY(co_await calls.ask(admin::kListRegions, {}));

@@ -36,6 +36,10 @@ private:
 Task<Result<void>> check_lone_child(admin::Calls& calls, std::string name,
                                     admin::Settings settings);
 
+// Returns the setting `allow` that the keyspace with that identity has now. It is nullopt if this
+// cluster lacks that keyspace, or the user may not list the keyspaces.
+Task<Result<std::optional<std::string>>> present_pin(admin::Calls& calls, std::string identity);
+
 // Refuses a keyspace that exists, and may have keys outside the pin of the backup.
 Task<Result<void>> check_pin_holds(admin::Calls& calls, std::string name, admin::Settings present,
                                    admin::Settings saved);

@@ -32,7 +32,7 @@ inline std::string identity_in(const std::string& cursor, std::string otherwise)
 struct Reference {
     std::string name;
     std::string identity;
-    admin::Settings settings = {};  // Those that place its keys. A cluster has only the parent.
+    admin::Settings settings = {};  // Those that place its keys. A cluster has parent and allow.
     std::uint64_t after_us = 0;     // It did not exist up to this moment.
     bool is_left_out = false;       // The run of the cluster was not to save it in this place.
 

@@ -71,13 +71,6 @@ Result<void> Plan::examine(const Reporter& reporter) {
     return examine(reporter);
 }
 
-void Plan::take_later_pin(const Reference& child, const Plan& parent) {
-    if (const std::string pin = admin::value_in(child.settings, "allow");
-        pin != "any" && manifest.until < parent.manifest.until) {
-        replace_setting(manifest.settings, "allow", pin);
-    }
-}
-
 bool Plan::overlaps(const Plan& other) const {
     const std::string ours = admin::value_in(manifest.settings, "prefix");
     const std::string theirs = admin::value_in(other.manifest.settings, "prefix");
@@ -91,6 +84,46 @@ std::uint64_t Plan::run() const {
     const Bytes digest = sha256_of(fmt::format("{} {}", base, moment));
     // It is not 0, and JSON has it exactly.
     return (base::Decoder(digest).fixed<std::uint64_t>().value() >> 12U) | 1U;
+}
+
+// ---- Pins
+
+Result<Pins> Pins::in(const Archive& archive, std::optional<Hlc> moment) {
+    const std::string wanted = time_in_name(moment.value_or(time::kHlcMax).physical());
+    Pins pins;
+    for (const Folder& folder : TRY(folders_of(archive, {}))) {
+        const std::vector<std::string> backups = folder.backups();
+        for (const std::string& name : backups) {
+            if (name != backups.back() && until_in(name) < wanted) {
+                continue;
+            }
+            if (const Result<Manifest> manifest = folder.read(name)) {
+                pins.note(*manifest);
+            } else if (!is_unreadable(manifest.error())) {
+                return std::unexpected(manifest.error());
+            }
+        }
+    }
+    return pins;
+}
+
+void Pins::note(const Manifest& manifest) {
+    const Facts facts = Facts::of(manifest);
+    std::vector<Reference> all = manifest.keyspace.empty() ? facts.keyspaces : facts.children;
+    all.push_back({manifest.keyspace, facts.identity, manifest.settings});
+    for (const Reference& one : all) {
+        if (const std::string pin = admin::value_in(one.settings, "allow"); is_pin(pin)) {
+            auto& last = by_identity_[one.identity];
+            last = std::max(last, std::pair(manifest.until, pin));
+        }
+    }
+}
+
+std::optional<std::string> Pins::after(const std::string& identity, Hlc until) const {
+    const auto found = by_identity_.find(identity);
+    return found != by_identity_.end() && found->second.first > until
+               ? std::optional(found->second.second)
+               : std::nullopt;
 }
 
 // ---- Catalog

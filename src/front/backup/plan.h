@@ -35,8 +35,6 @@ struct Plan {
     [[nodiscard]] bool begins_as_primary() const {
         return mode() == "active" && !Facts::of(manifest).children.empty();
     }
-    // A child's backup may be from before a pin that has kept it out of this place since.
-    void take_later_pin(const Reference& child, const Plan& parent);
     // Whether both are children of one parent, with prefixes that some key has in common.
     [[nodiscard]] bool overlaps(const Plan& other) const;
 
@@ -49,6 +47,21 @@ struct Plan {
 inline bool is_unreadable(const Error& error) {
     return error.code == Errc::kCorrupt || error.code == Errc::kInvalid;
 }
+
+// The last pin that a place knows of each keyspace. A backup may be from before a pin, and the pin
+// may have kept the keyspace out of this place since. Its parent and its cluster still name it.
+class Pins {
+public:
+    // Reads the last manifest of each folder, and those that reach the moment.
+    static Result<Pins> in(const Archive& archive, std::optional<Hlc> moment);
+
+    void note(const Manifest& manifest);
+    // Returns the setting `allow`, if a manifest that is later than `until` has a pin.
+    [[nodiscard]] std::optional<std::string> after(const std::string& identity, Hlc until) const;
+
+private:
+    std::map<std::string, std::pair<Hlc, std::string>> by_identity_;
+};
 
 // The backups of all keyspaces in a place. It reads a manifest only when it must.
 class Catalog {

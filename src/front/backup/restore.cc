@@ -315,6 +315,7 @@ private:
 struct WholeRestore {
     Calls& calls;
     Catalog catalog;
+    Pins pins;
     const RestoreOptions& options;
     const Reporter& reporter;
     bool is_cluster = false;
@@ -344,6 +345,25 @@ struct WholeRestore {
         return plan;
     }
 
+    // A pin also covers the keys from before it, so the plan gets the newest one that is known. The
+    // cluster knows best. If it cannot tell, a keyspace with the same name may be the same one.
+    Task<Result<void>> take_later_pin(Plan& plan, std::string name, std::string identity) {
+        pins.note(plan.manifest);
+        const std::string saved = value_in(plan.manifest.settings, "allow");
+        std::optional<std::string> pin = CO_TRY(co_await present_pin(calls, identity));
+        pin = pin ? pin : pins.after(identity, plan.manifest.until);
+        if (!pin && !is_pin(saved)) {
+            const Result<Settings> namesake = co_await calls.settings_of(name);
+            pin = value_in(namesake.value_or(Settings()), "allow");
+        }
+        if (pin && is_pin(*pin) && *pin != saved) {
+            replace_setting(plan.manifest.settings, "allow", *pin);
+            reporter.note(fmt::format("Keyspace {} gets allow={}, which is newer than its backup.",
+                                      name, *pin));
+        }
+        co_return Result<void>();
+    }
+
     // Makes the plan that of a child with these names. Returns false if it must be left out.
     bool adopt(Plan& plan, const std::string& name, const std::string& parent) const {
         plan.manifest.keyspace = name;
@@ -358,6 +378,7 @@ struct WholeRestore {
     // Changes nothing.
     Task<Result<void>> add(std::string name, Plan plan) {
         const Facts facts = Facts::of(plan.manifest);
+        CO_TRY(co_await take_later_pin(plan, plan.manifest.keyspace, facts.identity));
         KeyspaceRestore& parent =
             each.emplace_back(calls, std::move(plan), name, is_cluster, reporter);
         CO_TRY(co_await parent.check());
@@ -426,7 +447,7 @@ struct WholeRestore {
         if (!adopt(plan, name, parent.name())) {
             co_return Result<void>();
         }
-        plan.take_later_pin(child, parent.plan());
+        CO_TRY(co_await take_later_pin(plan, child.name, child.identity));
         (is_saved ? each : without_keys)
             .emplace_back(calls, std::move(plan), name, is_cluster, reporter);
         if (is_saved) {
@@ -465,8 +486,10 @@ struct WholeRestore {
 Task<Result<RestoreOutcome>> restore(Calls& calls, const Archive& archive, RestoreOptions options,
                                      const Reporter& reporter) {
     const Manifest whole = CO_TRY(what_to_restore(archive, options));
-    WholeRestore all{calls, CO_TRY(Catalog::open(archive)), options, reporter,
-                     !whole.shared.empty()};
+    Catalog catalog = CO_TRY(Catalog::open(archive));
+    Pins pins = CO_TRY(Pins::in(archive, options.moment));
+    WholeRestore all{calls,   std::move(catalog), std::move(pins),
+                     options, reporter,           !whole.shared.empty()};
     if (all.is_cluster) {
         all.of_cluster = CO_TRY(all.catalog.keyspaces_of(whole));
         for (const Reference& one : all.of_cluster) {

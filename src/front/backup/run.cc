@@ -448,8 +448,11 @@ Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOpti
         const Result<void> fits = archive.check_pin(allow);
         const admin::ChildWords words{keyspace.name, {"allow=" + allow}, keyspace.id};
         const std::string identity = co_await identify(calls, archive, facts.cluster, words);
-        facts.keyspaces.push_back(
-            {keyspace.name, identity, {"parent=" + parent}, 0, !is_wanted || !fits});
+        facts.keyspaces.push_back({keyspace.name,
+                                   identity,
+                                   {"parent=" + parent, "allow=" + allow},
+                                   0,
+                                   !is_wanted || !fits});
         // A parent that is saved here is not whole without its child, so the child's run must fail.
         const bool is_needed = is_child && std::ranges::count(manifest.keyspaces, parent) > 0;
         if (is_wanted && !fits && options.skips_pinned && !is_needed) {

@@ -27,6 +27,11 @@ inline void replace_setting(admin::Settings& settings, const std::string& name,
     settings.push_back(name + '=' + value);
 }
 
+// Whether that value of `allow` keeps a keyspace in some regions.
+inline bool is_pin(std::string_view allow) {
+    return !allow.empty() && allow != "any";
+}
+
 // Whether a setting of names and commas has that name.
 inline bool lists(std::string_view names, std::string_view name) {
     return fmt::format(",{},", names).contains(fmt::format(",{},", name));
