@@ -219,7 +219,8 @@ step_backup() { timeout 180 tests/system/try_page.py docs/operate/backup.md; }
 step_backup_faults() {
     timeout 600 tests/system/backup.py killed archived under_load whole_cluster pinned changing_mode \
         older_cluster omitted children renamed child_elsewhere exported_children damaged_stream shared_place \
-        second_place swapped_children swapped_families swapped_after_take_over swapped_and_pruned pinned_later
+        second_place swapped_children swapped_families swapped_after_take_over swapped_and_pruned \
+        pinned_later later_child
 }
 step_backup_memory() { timeout 1800 tests/system/backup.py memory; }
 step_backup_s3() {

@@ -567,6 +567,18 @@ def children(stack, folder):
     expect(f"and its settings {one ^ other or ''}", one == other)
 
 
+def later_child(stack, folder):
+    node, = start_nodes(stack, 1)
+    distkv(at(node), "keyspace create shop partitions=2")
+    ask_all(client := connect(node, "shop"), [["SET", "eu:anna", "Berlin"]])
+    done(f"backup run {folder} --keyspace shop", node)
+    ask_all(client, [["FLUSHDB"]])
+    distkv(at(node), "keyspace create eu parent=shop prefix=eu: partitions=1")
+    expect("a restore names the key that a later child would take",
+           '"eu:anna", which a prefix' in tried(f"restore {folder}", node)["error"])
+    expect("and leaves the parent open", client.ask(["SET", "note", "hello"]) == "+OK")
+
+
 def renamed(stack, folder):
     """Names change after the backup of the whole cluster. Then only those keyspaces are saved."""
     (node,), (new,) = start_nodes(stack, 1), start_nodes(stack, 1)
@@ -862,7 +874,7 @@ CASES = {case.__name__: case for case in (
     under_load, killed, archived, whole_cluster, older_cluster, omitted, children, renamed, child_elsewhere,
     swapped_children, swapped_families, swapped_after_take_over, swapped_and_pruned,
     exported_children, damaged_stream, second_place, shared_place, changing_mode, pinned, pinned_later,
-    s3, memory)}
+    later_child, s3, memory)}
 
 
 def main():

@@ -4,6 +4,7 @@
 
 #include "backup/settings.h"
 #include "backup/upkeep.h"
+#include "base/log.h"
 #include "model/hidden.h"
 
 namespace distkv::backup {
@@ -41,16 +42,22 @@ Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& o
     return fail(Errc::kInvalid, "the place has several keyspaces; name one by --keyspace");
 }
 
-Result<void> Plan::examine(const Reporter& reporter) {
+Result<void> Plan::examine(const Reporter& reporter, const model::Prefixes& prefixes) {
     flushed.assign(model::kSlots, 0);
     counters.clear();
     Hlc busy_from;  // Backlogs follow each other without a gap between these two.
     Hlc busy_until;
+    std::map<std::uint64_t, Bytes>
+        refused;  // A key of each slot that has one since its last flush.
     const std::string what = manifest.keyspace + ": files checked";
     Reader reader(folder, manifest, moment);
     for (std::uint64_t number = 1; const auto change = TRY(reader.next()); ++number) {
         for (std::uint64_t slot = change->slot.value; slot < change->flushed_until.value; ++slot) {
             flushed.at(slot) = number;
+            refused.erase(slot);
+        }
+        if (applies(*change, number) && !prefixes.check(change->key)) {
+            refused.try_emplace(change->slot.value, model::placing_name(change->key));
         }
         if (model::hidden_kind(change->key) == model::Hidden::kCounter) {
             counters[change->key] = number;
@@ -60,6 +67,12 @@ Result<void> Plan::examine(const Reporter& reporter) {
         }
         reporter.progress(what, reader.files_begun() - 1, manifest.files.size());
     }
+    if (moment >= busy_until && !refused.empty()) {
+        return fail(Errc::kInvalid,
+                    "the backup of {} has the key {}, which a prefix now puts into another "
+                    "keyspace; nothing has changed. Drop that child, or restore with --as",
+                    manifest.keyspace, base::quoted(refused.begin()->second));
+    }
     if (moment >= busy_until) {
         return {};
     }
@@ -68,7 +81,7 @@ Result<void> Plan::examine(const Reporter& reporter) {
         "Keyspace {} was merging a large batch of writes at that moment, and served no client. It "
         "is restored to {}, just before.",
         manifest.keyspace, moment));
-    return examine(reporter);
+    return examine(reporter, prefixes);
 }
 
 bool Plan::overlaps(const Plan& other) const {

@@ -4,6 +4,7 @@
 #include "backup/archive.h"
 #include "backup/facts.h"
 #include "backup/restore.h"
+#include "model/prefixes.h"
 
 namespace distkv::backup {
 
@@ -21,7 +22,8 @@ struct Plan {
 
     // Reads all files that are needed, which shows that they are sound, and fills the last two. It
     // takes an earlier moment if an active region was in the middle of a backlog at this one.
-    Result<void> examine(const Reporter& reporter);
+    // It fails if a keyspace with those prefixes would refuse one of the keys.
+    Result<void> examine(const Reporter& reporter, const model::Prefixes& prefixes = {});
     // Whether a restore applies the change. A flush is no step; it hides the changes before it.
     [[nodiscard]] bool applies(const model::Change& change, std::uint64_t number) const {
         const auto counter = counters.find(change.key);

@@ -41,8 +41,17 @@ public:
     // Changes nothing. `parent` is set if this child is restored for its sake.
     Task<Result<void>> check(const KeyspaceRestore* parent = nullptr) {
         parent_ = parent;
-        was_begun_ = CO_TRY(co_await inspect()) == State::kBegun;
-        co_return plan_.examine(teller_);
+        const State state = CO_TRY(co_await inspect());
+        was_begun_ = state == State::kBegun;
+        model::Prefixes prefixes;
+        if (was_begun_ || state == State::kEmpty) {
+            const auto words = CO_TRY(co_await calls_.ask(admin::kGetKeyspaceSettings, {name_}));
+            prefixes.own = value_in(words.settings, "prefix");
+            for (const auto& child : words.children.value_or(std::vector<admin::ChildWords>())) {
+                prefixes.ceded.push_back(value_in(child.settings, "prefix"));
+            }
+        }
+        co_return plan_.examine(teller_, prefixes);
     }
 
     // For a child that gets no keys. It is created closed, so the parent does not take its prefix.
