@@ -172,7 +172,8 @@ def under_load(stack, folder):
     expect("the second run is incremental, at another node", first["full"] and not second["full"])
 
     done(f"backup verify {folder} --deep")
-    done(f"restore {folder} --as early --moment {first['until']}", small)
+    notes = done(f"restore {folder} --as early --moment {first['until']}", small)["notes"]
+    expect("a restore says that sequences go back", "given out again" in notes)
     early = {key: value for key, (_, _, value) in dump(small, "early").items()}
     expect("the moment has all that was acknowledged before", set(before) <= set(early["log"]))
     expect("it has nothing later", acknowledged[-1] not in early["log"] and "journal:plain" not in early)
@@ -338,7 +339,8 @@ def whole_cluster(stack, folder):
     backup = f"backup run {place} --user saver --password-file {secret}"
     expect("the users need a right of their own", "+acl|list" in tried(backup, nodes[0])["error"])
     ask_all(connect(nodes[0], "default"), ["ACL SETUSER saver +acl|list".split()])
-    expect("an active keyspace is copied", "of no single moment" in done(backup, nodes[0])["notes"])
+    notes = done(backup, nodes[0])["notes"]
+    expect("an active keyspace is copied", "of no single moment" in notes and "its conflict log" in notes)
     done(f"backup verify {place} --deep")
 
     ask_all(connect(small, "default"), ["ACL SETUSER ops on >pw ~* +@all".split(),

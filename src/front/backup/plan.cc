@@ -59,6 +59,7 @@ Result<void> Plan::examine(const Reporter& reporter, const model::Prefixes& pref
         if (applies(*change, number) && !prefixes.check(change->key)) {
             refused.try_emplace(change->slot.value, model::placing_name(change->key));
         }
+        has_sequences |= model::hidden_kind(change->key) == model::Hidden::kSequence;
         if (model::hidden_kind(change->key) == model::Hidden::kCounter) {
             counters[change->key] = number;
         } else if (change->begins_backlog()) {

@@ -19,9 +19,10 @@ struct Plan {
     std::vector<std::uint64_t> flushed = {};
     // For each escrow counter, the number of its last change. Units can be granted only once.
     std::map<Bytes, std::uint64_t> counters = {};
+    bool has_sequences = false;
 
-    // Reads all files that are needed, which shows that they are sound, and fills the last two. It
-    // takes an earlier moment if an active region was in the middle of a backlog at this one.
+    // Reads all files that are needed, which shows that they are sound, and fills the last three.
+    // It takes an earlier moment if an active region was in the middle of a backlog at this one.
     // It fails if a keyspace with those prefixes would refuse one of the keys.
     Result<void> examine(const Reporter& reporter, const model::Prefixes& prefixes = {});
     // Whether a restore applies the change. A flush is no step; it hides the changes before it.

@@ -104,6 +104,11 @@ public:
                 "has escrow counters. Restored ones forget all sales after the backup. Take those "
                 "off by BCOUNTER DECRBY, or their units are sold again. Existing ones are kept.");
         }
+        if (plan_.has_sequences) {
+            note(
+                "has sequences. They go on from the restored moment, so the numbers that they gave "
+                "out after it are given out again.");
+        }
         co_return Restored{name_, plan_.moment};
     }
 

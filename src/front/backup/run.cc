@@ -66,6 +66,13 @@ private:
         std::ranges::replace(settings_, kLentJournal, kNoJournal);
         is_active_ = value_in(settings_, "mode") == "active";
         has_journal_ = std::ranges::count(settings_, kNoJournal) == 0;
+        if (is_active_) {
+            note(fmt::format(
+                "is saved without its conflict log, which alone has the values that lost a "
+                "conflict. To keep them: distkv conflicts list --keyspace {} --json, and "
+                "`conflicts show` for long ones.",
+                name));
+        }
         const Hlc until_before = last ? last->until : Hlc{};
         const Result<void> made = co_await save(std::move(last));
         if (is_ahead_) {
@@ -95,7 +102,9 @@ private:
         note(fmt::format(
             "has no journal, so its backup is a full copy{}. For incremental ones, and a restore "
             "to any moment: distkv keyspace set {} journal=24h",
-            is_active_ ? ", and of no single moment" : "", options_.keyspace));
+            is_active_ ? ", and of no single moment: each key is saved as it is when it is read"
+                       : "",
+            options_.keyspace));
         if (!is_active_) {  // To lend it a journal would need the other regions.
             CO_TRY(co_await calls_.set(options_.keyspace, std::string(kLentJournal)));
         }
