@@ -293,6 +293,14 @@ struct FollowSun {
     bool operator==(const FollowSun&) const = default;
 };
 
+// The result of comparing the regions of the partition that begins at this slot. Needs level 2.
+struct NoteComparison {
+    KeyspaceId keyspace;
+    SlotId slot;
+    bool differs = false;
+    bool operator==(const NoteComparison&) const = default;
+};
+
 // A successor keeps its writes above this cut, because it cannot take them back.
 struct GiveUpCut {
     KeyspaceId keyspace;
@@ -421,7 +429,7 @@ using Command =
                  AddRegion, PauseRegion, MoveHome, SetStandbys, FailOver, GiveUpCut, ChangeSettings,
                  SetDirectoryVoters, SealPartition, ChangeMode, ReplaceView, PlaceAll, ConfirmPin,
                  OpenChild, FollowSun, Rejoin, BeginSplit, Split, GiveUpSplit, AskForSplit,
-                 SetHealing, SetDead, RenameKeyspace, NoteEvent>;
+                 SetHealing, SetDead, RenameKeyspace, NoteEvent, NoteComparison>;
 
 std::string_view name_of(const Command& command);  // For messages, such as "join".
 

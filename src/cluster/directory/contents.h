@@ -253,6 +253,8 @@ struct Keyspace : Policy {
     // The name under which it was created, once it has been renamed. A late retry of the creation
     // still has that name, and must not make a second keyspace.
     std::string first_name = {};
+    // The first slots of the partitions whose regions differed when they were last compared.
+    std::set<SlotId> differing = {};
 
     // Whether any partition is active, and whether any is not.
     [[nodiscard]] bool has_active() const {

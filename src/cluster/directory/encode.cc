@@ -223,6 +223,11 @@ void fields(auto& f, Like<SetDead> auto& command) {
     f(command.node, command.is_dead);
 }
 
+void fields(auto& f, Like<NoteComparison> auto& command) {
+    needs_level_2(f);
+    f(command.keyspace, command.slot, command.differs);
+}
+
 void fields(auto& f, Like<RenameKeyspace> auto& command) {
     needs_level_2(f);
     f(command.keyspace);
@@ -351,7 +356,8 @@ std::string_view name_of(const Command& command) {
         "set healing",
         "set dead",
         "rename keyspace",
-        "note event"};
+        "note event",
+        "note comparison"};
     return kNames[command.index()];
 }
 
@@ -461,6 +467,8 @@ void fields(auto& f, Like<Keyspace> auto& keyspace) {
     f.since(model::kFeatureLevel2, keyspace.was_audited, false);
     f.since(model::kFeatureLevel2, keyspace.former_name, {}, base::BytesUpTo{kNameBytesMax});
     f.since(model::kFeatureLevel2, keyspace.first_name, {}, base::BytesUpTo{kNameBytesMax});
+    f.since(model::kFeatureLevel2, keyspace.differing, {},
+            [](auto& f, auto& slots) { f.set(slots, kPartitionsMax, "slot"); });
 }
 
 void fields(auto& f, Like<Replica> auto& replica) {

@@ -139,6 +139,7 @@ std::vector<CommandBytes> one_of_each_command() {
          "022a02016101620301017501017800"},
         {NoteEvent{{{}, EventKind::kChange, "t", NodeId{2}, "u"}},
          "022b0000000000000000020401740175"},
+        {NoteComparison{KeyspaceId{2}, SlotId{3}, true}, "022c020301"},
     };
     std::ranges::copy(commands_of_level_1(), std::back_inserter(all));
     return all;

@@ -143,6 +143,15 @@ TEST(DirectoryHomes, MoveToTheFirstOfTheRegions) {
     EXPECT_EQ(state.find(home), nullptr);
 }
 
+TEST(DirectoryHomes, RememberThatTheirRegionsDiffer) {
+    State state = at_level_2(three_branches().state.contents());
+    done_once(state, NoteComparison{kMoving, {0}, true});
+    EXPECT_EQ(State::decode(state.encode()).value().find(kMoving)->differing.size(), 1U);
+    refused(state, NoteComparison{kMoving, {1}, true}, kInvalid, "no partition begins");
+    done_once(state, NoteComparison{kMoving, {0}, false});
+    EXPECT_TRUE(state.find(kMoving)->differing.empty());
+}
+
 TEST(DirectoryHomes, MayStayAfterAll) {
     auto [state, home, away, far] = three_branches();
     const MoveHome stay{.group = home, .to = home, .epoch = 1, .after = at(5)};

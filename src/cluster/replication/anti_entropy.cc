@@ -59,6 +59,31 @@ std::vector<GroupId> AntiEntropy::branches_of(GroupId first) const {
     return all;
 }
 
+std::set<GroupId> AntiEntropy::alarmed() const {
+    std::set<GroupId> all = differing_;
+    for (const auto& [id, keyspace] : parts_.directory().contents().keyspaces) {
+        for (const SlotId slot : keyspace.differing) {
+            if (const auto first = parts_.directory().branch_of(id, slot);
+                first && !branches_of(*first).empty()) {
+                all.insert(*first);
+            }
+        }
+    }
+    return all;
+}
+
+// If this fails, the alarm is still raised here, so the next round tries again.
+Task<Result<void>> AntiEntropy::note_result(GroupId first, bool differs) {
+    const directory::State& directory = parts_.directory();
+    const directory::Branch* const branch = directory.find(first);
+    if (branch == nullptr || directory.cluster().feature_level < model::kFeatureLevel2 ||
+        directory.find(branch->keyspace)->differing.contains(branch->slots.from) == differs) {
+        co_return Result<void>();
+    }
+    const directory::NoteComparison note{branch->keyspace, branch->slots.from, differs};
+    co_return co_await parts_.submit(kInquiryTimeout, note);
+}
+
 // An operator's comparison can raise the alarm at any time. So this never sleeps until the next
 // turn, which may be an hour away: status would say for so long that repaired regions differ.
 Task<void> AntiEntropy::run(Duration every) {
@@ -69,7 +94,7 @@ Task<void> AntiEntropy::run(Duration every) {
         co_await parts_.world.sleep_for(pause);
         until_turn -= pause;
         std::erase_if(differing_, is_not_ours);
-        std::set<GroupId> due = differing_;
+        std::set<GroupId> due = alarmed();
         if (until_turn == 0s) {
             std::vector<GroupId> ours = parts_.host.groups();
             std::erase_if(ours, is_not_ours);
@@ -180,6 +205,7 @@ Task<Result<AntiEntropy::BranchSums>> AntiEntropy::compare_now(GroupId first) {
     if (const Result<void> done = co_await repair_slots(round, slots); !done) {
         parts_.world.log().warn("regions_not_repaired", {{"group", first}, {"why", done.error()}});
     }
+    static_cast<void>(co_await note_result(first, !slots.empty()));
     co_return sums;
 }
 

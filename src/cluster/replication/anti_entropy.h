@@ -7,7 +7,8 @@
 //     primary   the home writes the value of a majority of regions anew, unless the key has changed
 //     active    each region logs its value as a conflict, and an operator restores one
 //
-// The alarm lasts until a later round finds no difference.
+// The alarm lasts until a later round finds no difference. From feature level 2 on the directory
+// remembers it, so that the next leader raises it too, and goes on comparing.
 #pragma once
 
 #include "partition/active/cell_walk.h"
@@ -94,12 +95,15 @@ public:
         std::uint64_t repaired = 0;  // Keys.
     };
     [[nodiscard]] const Counts& counts() const { return counts_; }
-    [[nodiscard]] bool has_alarm() const { return !differing_.empty(); }
+    [[nodiscard]] bool has_alarm() const { return !alarmed().empty(); }
     [[nodiscard]] bool has_alarm(GroupId first) const { return differing_.contains(first); }
 
 private:
     struct Round;
     [[nodiscard]] std::vector<GroupId> branches_of(GroupId first) const;
+    // Returns the groups whose regions differ, by a comparison of this leader or an earlier one.
+    [[nodiscard]] std::set<GroupId> alarmed() const;
+    Task<Result<void>> note_result(GroupId first, bool differs);
     [[nodiscard]] std::unexpected<Error> failure_at(GroupId group, const std::string& why) const;
     Task<Result<BranchSums>> compare_now(GroupId first);
     Task<Result<Bytes>> ask(GroupId group, Inquiry inquiry);

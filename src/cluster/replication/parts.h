@@ -18,6 +18,7 @@ struct Parts {
     const clock::DurableClock& clock;
     std::function<const directory::State&()> directory;
     std::function<NodeId(GroupId)> leader_of;  // kNoNode: not known.
+    std::function<Task<Result<void>>(Duration timeout, directory::Command)> submit;
 };
 
 }  // namespace distkv::replication

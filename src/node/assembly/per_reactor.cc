@@ -172,14 +172,16 @@ Task<Result<void>> ReactorStorage::open(const AssemblyOptions& options) {
 
 ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
                                  AssemblyOptions& options)
-    : replicator({.world = storage.world,
-                  .calls = storage.calls,
-                  .host = *storage.host,
-                  .store = storage.store,
-                  .partitions = *storage.partitions,
-                  .clock = storage.clock,
-                  .directory = directory_in(storage.knowledge),
-                  .leader_of = [&plane](GroupId group) { return plane.probes.leader_of(group); }}),
+    : replicator(
+          {.world = storage.world,
+           .calls = storage.calls,
+           .host = *storage.host,
+           .store = storage.store,
+           .partitions = *storage.partitions,
+           .clock = storage.clock,
+           .directory = directory_in(storage.knowledge),
+           .leader_of = [&plane](GroupId group) { return plane.probes.leader_of(group); },
+           .submit = std::bind_front(&control::DirectoryClient::submit_within, &plane.directory)}),
       reconciler(
           plane.parts, [this](GroupId follower) { return replicator.progress_of(follower); },
           std::move(options.watch)),

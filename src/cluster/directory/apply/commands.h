@@ -46,6 +46,7 @@ Result<Answer> run(Editor& state, const MoveHome& command);
 Result<Answer> run(Editor& state, const SetStandbys& command);
 Result<Answer> run(Editor& state, const FailOver& command);
 Result<Answer> run(Editor& state, const GiveUpCut& command);
+Result<Answer> run(Editor& state, const NoteComparison& command);
 Result<Answer> run(Editor& state, const FollowSun& command);
 Result<Answer> run(Editor& state, const SealPartition& command);
 Result<Answer> run(Editor& state, const ChangeMode& command);

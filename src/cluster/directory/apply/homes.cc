@@ -314,6 +314,17 @@ Result<Answer> run(Editor& state, const GiveUpCut& command) {
     return answer;
 }
 
+// Partitions never merge, so a slot that begins one always does, and the set stays bounded.
+Result<Answer> run(Editor& state, const NoteComparison& command) {
+    std::set<SlotId>& slots = TRY(state.keyspace_at(command.keyspace))->differing;
+    const auto home = state.branch_of(command.keyspace, command.slot);
+    if (!home || state.find(*home)->slots.from != command.slot) {
+        return fail(Errc::kInvalid, "no partition begins at slot {}", command.slot);
+    }
+    return Answer{.changed = command.differs ? slots.insert(command.slot).second
+                                             : slots.erase(command.slot) > 0};
+}
+
 // The policy version stays, because no partition's state depends on the order of the regions. A new
 // one would stop every write until its partition had logged it.
 Result<Answer> run(Editor& state, const FollowSun& command) {

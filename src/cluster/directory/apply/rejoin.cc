@@ -29,7 +29,7 @@ bool is_decision(const Command& command) {
         is_one_of<FailOver, MoveHome, SetStandbys, GiveUpCut, FollowSun, Rejoin>(command);
     const bool comes_again_if_needed =
         is_one_of<UpdateMember, StartServing, SetDirectoryVoters, PreferLeader, ReportMembers,
-                  ConfirmPin, SetDead>(command);
+                  ConfirmPin, SetDead, NoteComparison>(command);
     return !ends_with_its_epoch && !comes_again_if_needed;
 }
 

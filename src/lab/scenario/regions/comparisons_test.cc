@@ -102,6 +102,29 @@ TEST(Comparisons, TheAlarmEndsByItselfAfterARepair) {
     globe.play();
 }
 
+TEST(Comparisons, TheAlarmOutlastsARestartOfTheNodeThatHasCompared) {
+    Globe globe(1);
+    globe.tell(3, [&](Globetrotter& here) -> Task<void> {
+        EXPECT_EQ(
+            co_await here.create(
+                R"("name":"shop","mode":"active","regions":["us-east","eu-west","asia-pac"])"),
+            "OK");
+        co_await here.node.world.sleep_for(10s);
+        EXPECT_EQ(co_await here.at(1, "SELECT shop,SET k good"), "OK");
+        co_await here.node.world.sleep_for(2s);
+        globe.spawn(2, rot(globe.running(2)->store, "k"));
+        co_await here.node.world.sleep_for(100ms);
+        EXPECT_SAYS(co_await final_verdict(here, "shop"), "differ | ");
+        EXPECT_TRUE(globe.running(1)->replicator.anti_entropy().has_alarm());
+        globe.at(0s, [](ThreeNodes& its) { its.planet().node({1}).crash(); });
+        co_await here.node.world.sleep_for(1s);
+        globe.at(0s, [](ThreeNodes& its) { its.planet().node({1}).start(); });
+        co_await here.node.world.sleep_for(15s);
+        EXPECT_SAYS(co_await here.get("/v1/cluster"), "Regions differ");
+    });
+    globe.play();
+}
+
 TEST(Comparisons, CoverChildrenAndNeverPassOverARegion) {
     Globe globe(1);
     globe.tell(3, [](Globetrotter& here) -> Task<void> {
