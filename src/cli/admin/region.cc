@@ -72,8 +72,10 @@ void print_lag(const admin::LagList& lag, const Output& output) {
                  {"entries behind", Align::kRight}});
     for (const admin::KeyspaceLag& keyspace : lag.keyspaces) {
         for (const admin::RegionLag& region : keyspace.regions) {
+            const bool is_out =
+                region.state == LagState::kSilent || region.state == LagState::kOutdated;
             const Tone tone = region.state == LagState::kFollowing ? Tone::kGood
-                              : region.state == LagState::kSilent  ? Tone::kBad
+                              : is_out                             ? Tone::kBad
                                                                    : Tone::kWarn;
             const std::chrono::microseconds age(
                 static_cast<std::int64_t>(region.age_ms.value_or(0) * 1000));

@@ -84,12 +84,13 @@ enum class LagState : std::uint8_t {
     kFollowing,
     kCopying,  // Its first copy is not complete.
     kPaused,
-    kSilent,   // The leader of a branch there was not heard.
-    kDrained,  // It is paused, and the other regions of its active keyspace have all its writes.
+    kSilent,    // The leader of a branch there was not heard.
+    kDrained,   // It is paused, and the other regions of its active keyspace have all its writes.
+    kOutdated,  // It has lost data of its active keyspace, and does not serve it.
 };
 inline Choices choices_of(LagState /*any*/) {
-    static constexpr std::string_view kNames[] = {"following", "copying", "paused", "silent",
-                                                  "drained"};
+    static constexpr std::string_view kNames[] = {"following", "copying", "paused",
+                                                  "silent",    "drained", "outdated"};
     return kNames;
 }
 

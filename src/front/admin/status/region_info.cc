@@ -129,6 +129,9 @@ RegionLag region_lag(const directory::State& directory, KeyspaceId keyspace, Reg
             if (const auto led = report.active.find(group); led != report.active.end()) {
                 all.held_bytes = all.held_bytes.value_or(0) + led->second.held_bytes;
                 all.crowded_keys = all.crowded_keys.value_or(0) + led->second.crowded_keys;
+                if (led->second.is_outdated && !is_paused) {
+                    all.state = LagState::kOutdated;
+                }
                 if (led->second.is_drained) {
                     drained.insert(group);
                 }

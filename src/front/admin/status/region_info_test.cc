@@ -100,6 +100,15 @@ TEST(RegionInfo, ANewBranchIsNotSilentBeforeItHasALeader) {
     EXPECT_TRUE(lag_in(state, reports, 0).contains("silent"));
 }
 
+TEST(RegionInfo, ARegionThatHasLostDataDoesNotCountAsFollowing) {
+    const State state = planet();
+    RegionReports reports = reports_of(state);
+    reports[{2}].active[state.branches_in(kDefault, {2}).front()].is_outdated = true;
+    EXPECT_EQ(decode_region_report(encode(reports[{2}])).value(), reports[{2}]);
+    EXPECT_TRUE(lag_in(state, reports, 0).contains(R"("state":"outdated")"));
+    EXPECT_TRUE(lag_in(state, reports, 1).contains("following"));
+}
+
 TEST(RegionInfo, WhatIsPausedSaysSoAndKeepsItsAge) {
     State state = planet();
     apply(state, directory::PauseRegion{kDefault, {2}, true});

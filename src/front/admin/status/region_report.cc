@@ -29,7 +29,9 @@ void fields(auto& f, base::Like<RegionReport> auto& report) {
     if (f.goes_on(!report.active.empty())) {
         f.table(report.active, kPartitionsMax, "copy of an active keyspace",
                 [](auto& f, auto& one) {
-                    f(one.held_bytes, one.crowded_keys, one.is_drained, one.has);
+                    f(one.held_bytes, one.crowded_keys);
+                    f.bits(one.is_drained, one.is_outdated);
+                    f(one.has);
                 });
         f.check(!report.active.empty(), "a report ends with no copies of active keyspaces");
     }

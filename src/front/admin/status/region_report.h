@@ -13,7 +13,7 @@
 //             in microseconds, varint 1 + writes, or 0: they were not counted
 //     varint  count, then of each home, ascending: varint group, closed stamp
 //     varint  only if there are any: count, then of each active branch that it leads, ascending:
-//             varint group, bytes held, crowded keys; byte 1 drained, else 0; region stamps
+//             varint group, bytes held, crowded keys; byte 1 drained + 2 outdated; region stamps
 #pragma once
 
 #include "model/version_vector.h"
@@ -39,6 +39,7 @@ struct RegionReport {
         std::uint64_t crowded_keys = 0;
         bool is_drained = false;
         model::RegionStamps has = {};  // It has each region's log up to that stamp.
+        bool is_outdated = false;      // It has lost committed entries. It needs feature level 2.
 
         bool operator==(const Active&) const = default;
     };

@@ -138,6 +138,9 @@ RegionReport RegionWatch::own() const {
             }
             report.active[group] = {led->active.held_bytes, led->active.crowded_keys,
                                     parts_.partitions.merger.is_drained(group), std::move(has)};
+            report.active[group].is_outdated =
+                machine->now().peering.is_outdated &&
+                directory.cluster().feature_level >= model::kFeatureLevel2;
         }
         if (!branch->is_sole_home()) {
             const auto age = parts_.partitions.replicas.age_of(group);

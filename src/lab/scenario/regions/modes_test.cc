@@ -275,6 +275,7 @@ TEST(Modes, ARegionOnADiskFromBeforeTheChangeDoesNotServe) {
         restore 3
         wait 10
         get /v1/cluster lost data
+        get /v1/lag "outdated"
         3: GET k ~> lost data)");
 }
 
