@@ -94,7 +94,8 @@ std::string silent_nodes(const ClusterStatus& status) {
     const bool has_majority = is_directory_majority(
         status.directory, status.directory_group, [&](NodeId node) { return status.is_up(node); });
     const std::string otherwise = has_majority
-                                      ? "if a disk is lost for good: distkv cluster remove " +
+                                      ? "if a disk is lost for good, or so old that its node stops "
+                                        "again: distkv cluster remove " +
                                             to_string(silent.front()) + " --dead."
                                       : "the metadata group has no majority until then. The last "
                                         "resort: distkv cluster recover.";

@@ -84,8 +84,8 @@ TEST(ClusterStatus, WhoIsSilentIsNamedWithWhatToDo) {
     ClusterStatus status = status_of(state);
     silence(status, {2});
     EXPECT_EQ(verdict_on(status).text,
-              "Node 2 is silent. Start it again; if a disk is lost for good: distkv cluster remove "
-              "2 --dead.");
+              "Node 2 is silent. Start it again; if a disk is lost for good, or so old that its "
+              "node stops again: distkv cluster remove 2 --dead.");
     silence(status, {3});
     status.leaderless = 2;
     EXPECT_TRUE(verdict_on(status).text.starts_with(
@@ -139,6 +139,36 @@ TEST(ClusterStatus, ASilentHomeIsFailedOverAndNotRemoved) {
     expect("'default' has failed over from us-east to eu-west");
 }
 
+std::string said_by_mars_without(const State& state, NodeId silent) {
+    ClusterStatus status = status_of(state);
+    status.here = {3};
+    status.directory_group = test::first_voters(state, 3);
+    silence(status, silent);
+    return verdict_on(status).text;
+}
+
+TEST(ClusterStatus, AViewWithASilentHomeCanBeRebuilt) {
+    directory::Contents contents = test::planet().contents();
+    const auto text = [&] {
+        return said_by_mars_without(State::decode(contents.encode()).value(), {1});
+    };
+    EXPECT_FALSE(text().contains("rebuild")) << text();
+    contents.keyspaces.at(test::kDefault).view = "any";
+    EXPECT_TRUE(text().ends_with("distkv view rebuild default.")) << text();
+}
+
+TEST(ClusterStatus, AHomeOnAnOldDiskNamesTheStandbyThatItWaitsFor) {
+    State state = test::planet();
+    const GroupId home = state.branches_in(test::kDefault).front();
+    test::protect(state, home);
+    EXPECT_FALSE(said_by_mars_without(state, {2}).contains("takes no writes"));
+    test::apply(state, directory::FailOver{.cause = directory::FailoverCause::kOldDisk,
+                                           .homes = {{home, 1}}});
+    const std::string text = said_by_mars_without(state, {2});
+    EXPECT_TRUE(text.starts_with("Node 2 is silent. Keyspace 'default' takes no writes")) << text;
+    EXPECT_TRUE(text.contains("Start eu-west again") && text.contains("failover=always")) << text;
+}
+
 TEST(ClusterStatus, ASyncKeyspaceWithoutAStandbyIsNotHealthy) {
     State state = test::planet();
     test::apply(state, directory::set_policy(test::kDefault, *state.find(test::kDefault),
@@ -185,6 +215,7 @@ TEST(ClusterStatus, ALostCopyWaitsForANodeAndALostHomeForAFailoverToo) {
         const std::string text = verdict_on(status_of(state)).text;
         EXPECT_TRUE(text.contains("a node is up there")) << text;
         EXPECT_EQ(text.contains("distkv failover run us-east"), node == 1) << text;
+        EXPECT_EQ(text.contains("To give up the copy"), node == 2) << "a home must move first";
     }
 }
 

@@ -233,18 +233,42 @@ bool lacks_majority(const ClusterStatus& status, GroupId group) {
     return !control::has_live_majority(sight, *status.directory.find(group));
 }
 
+// A home that has resigned, as on an old disk, waits for the only region that is sure to have all
+// its writes. The rule `always` lets it, or another region, go on without them.
+Advice advise_on_standby(const Safety& safety, GroupId home) {
+    const directory::State& state = safety.state;
+    const directory::Branch& branch = *state.find(home);
+    const std::vector<GroupId>& standbys = branch.standbys.confirmed;
+    if (branch.deposed == directory::Deposed::kNo || state.may_lose(branch) || standbys.empty() ||
+        !safety.standbys_of(home).empty() || state.find(standbys.front()) == nullptr) {
+        return {};
+    }
+    return {
+        Fate::kWaits,
+        fmt::format(
+            "Keyspace '{0}' takes no writes: its home has resigned, and waits for {1}. Start {1} "
+            "again, or accept a loss of writes: distkv keyspace set {0} failover=always --yes.",
+            state.find(branch.keyspace)->name,
+            state.cluster().regions.at(state.find(standbys.front())->region).name)};
+}
+
 Advice advise_on_home(const Safety& safety, GroupId home) {
     const directory::State& state = safety.state;
     const directory::Branch& branch = *state.find(home);
     if (!safety.is_silent(home) || state.cluster().regions.size() == 1) {
-        return {};
+        return advise_on_standby(safety, home);
     }
     const directory::Keyspace& keyspace = *state.find(branch.keyspace);
+    // The first copy of a view may not have reached another region, so its failover may be refused.
+    const std::string rebuild =
+        keyspace.view.empty() || keyspace.name.starts_with(directory::kViewPrefix)
+            ? ""
+            : " A view can also be built again: distkv view rebuild " + keyspace.name + ".";
     const directory::FailoverRule rule = keyspace.protection.failover;
     const std::string& region = state.cluster().regions.at(branch.region).name;
     if (std::ranges::all_of(state.followers_of(home), safety.is_silent)) {
         return {Fate::kWaits, "Keyspace '" + keyspace.name + "' takes no writes without " + region +
-                                  ", and no other region can take over. Start it again."};
+                                  ", and no other region can take over. Start it again." + rebuild};
     }
     const bool has_standby = !safety.standbys_of(home).empty() || keyspace.protection.strong_only;
     const bool is_automatic = rule == directory::FailoverRule::kAlways || state.may_lose(branch) ||
@@ -256,7 +280,7 @@ Advice advise_on_home(const Safety& safety, GroupId home) {
     }
     return {Fate::kWaits, "Keyspace '" + keyspace.name + "' takes no writes without " + region +
                               ". Start it again, or: distkv failover run " + region +
-                              " (`failover plan " + region + "` says what that loses)."};
+                              " (`failover plan " + region + "` says what that loses)." + rebuild};
 }
 
 Advice advise_on_past(const Safety& safety, KeyspaceId id) {
@@ -371,18 +395,20 @@ std::string lost_branches(const directory::State& state) {
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         std::string lost;
         std::string whole;
-        std::string first;  // What must happen before the copy can be rebuilt.
+        std::string first;      // What must happen before the copy can be rebuilt.
+        bool has_home = false;  // A region that still has a home cannot be given up.
         for (const directory::RegionId region : keyspace.regions) {
             const std::vector<GroupId> groups = state.branches_in(id, region);
             const bool is_lost = std::ranges::any_of(groups, [&](GroupId group) {
                 return directory::has_lost_majority(*state.find(group));
             });
-            if (std::ranges::any_of(groups, [&](GroupId group) {
-                    const directory::Branch& branch = *state.find(group);
-                    return branch.is_sole_home() && directory::has_lost_majority(branch);
-                })) {
-                first = "its home has moved (distkv failover run " +
-                        state.cluster().regions.at(region).name + ") and ";
+            for (const GroupId group : groups) {
+                const directory::Branch& branch = *state.find(group);
+                has_home = has_home || (is_lost && branch.is_sole_home());
+                if (branch.is_sole_home() && directory::has_lost_majority(branch)) {
+                    first = "its home has moved (distkv failover run " +
+                            state.cluster().regions.at(region).name + ") and ";
+                }
             }
             if (!groups.empty()) {
                 std::string& names = is_lost ? lost : whole;
@@ -390,11 +416,14 @@ std::string lost_branches(const directory::State& state) {
             }
         }
         if (!lost.empty() && !whole.empty() && keyspace.state == directory::KeyspaceState::kLive) {
-            return ("Keyspace '" + keyspace.name + "' has lost its copy in ")
-                .append(lost)
-                .append(". It is rebuilt once " + first + "a node is up there ")
-                .append("(distkv cluster add). To give up the copy: distkv keyspace set ")
-                .append(keyspace.name + " regions=" + whole + " --yes");
+            const std::string text = fmt::format(
+                "Keyspace '{}' has lost its copy in {}. It is rebuilt once {}a node is up there "
+                "(distkv cluster add).",
+                keyspace.name, lost, first);
+            return has_home ? text
+                            : fmt::format(
+                                  "{} To give up the copy: distkv keyspace set {} regions={} --yes",
+                                  text, keyspace.name, whole);
         }
     }
     return "";
