@@ -91,7 +91,7 @@ void print_keyspace_health(const ClusterInfo& status, const Output& output) {
                  {"history", Align::kRight},
                  {"moving", Align::kRight},
                  {"short of replicas", Align::kRight},
-                 {"without majority", Align::kRight},
+                 {"majority gone", Align::kRight},
                  {"last backup"}});
     const auto bad = [](std::uint64_t count) {
         return Cell(shown(count), count > 0 ? Tone::kBad : Tone::kPlain);

@@ -341,6 +341,7 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
         if (probes.leader_of(group) == NodeId{} && !branch.is_twin() &&
             directory.find(branch.keyspace)->state == directory::KeyspaceState::kLive) {
             ++(branch.is_sole_home() ? status.leaderless : status.leaderless_branches);
+            status.without_leader.insert(group);
         }
     }
     return status;

@@ -32,7 +32,8 @@ struct ClusterStatus {
     std::size_t leaderless_branches = 0;    // Branches that follow a home and have none.
     raft::Membership directory_group = {};  // Says who really votes.
     Hlc now = {};
-    bool is_large = false;  // Not all nodes probe each other.
+    bool is_large = false;                  // Not all nodes probe each other.
+    std::set<GroupId> without_leader = {};  // The groups that both counts above stand for.
 
     // Whether any node hears it.
     [[nodiscard]] bool is_up(NodeId node) const;

@@ -26,6 +26,23 @@ constexpr std::string_view kObstacles[] = {
     "the disks that could take them have too little room"};
 static_assert(std::size(kObstacles) == std::to_underlying(control::Obstacle::kNoRoom) + 1);
 
+bool lacks_majority(const ClusterStatus& status, GroupId group) {
+    const control::Sight sight{[&status](NodeId node) { return status.is_up(node); }, {}};
+    return !control::has_live_majority(sight, *status.directory.find(group));
+}
+
+// Only a leader reports a group's voters. So a changing group without one may have others than the
+// directory shows. It counts as without a majority while any of its future voters is silent.
+bool may_lack_majority(const ClusterStatus& status, GroupId group) {
+    const directory::Branch& branch = *status.directory.find(group);
+    const auto is_silent = [&](const auto& at) {
+        return at.second.is_wanted() && !status.is_up(at.second.node);
+    };
+    return lacks_majority(status, group) ||
+           (status.without_leader.contains(group) && directory::is_changing(branch) &&
+            std::ranges::any_of(branch.replicas, is_silent));
+}
+
 void add_notes_on(const ClusterStatus& status, const control::Sight& sight, NodeId node,
                   std::vector<std::string>& notes) {
     const directory::State& state = status.directory;
@@ -38,11 +55,14 @@ void add_notes_on(const ClusterStatus& status, const control::Sight& sight, Node
         if (state.find(branch.keyspace)->state != directory::KeyspaceState::kLive) {
             continue;
         }
+        const bool is_stalled = may_lack_majority(status, group);
         for (const auto& [id, replica] : branch.replicas) {
             if (replica.node == node && replica.is_wanted()) {
-                ++counts[of_region ? of_region : control::obstacle_to(state, sight, branch, node)];
+                ++counts[of_region    ? of_region
+                         : is_stalled ? control::Obstacle::kNoMajority
+                                      : control::obstacle_to(state, sight, branch, node)];
             } else if (replica.node == node && replica.votes()) {  // It is leaving.
-                if (!control::has_live_majority(sight, branch)) {
+                if (is_stalled) {
                     ++counts[control::Obstacle::kNoMajority];
                 } else if (directory::is_adding(branch)) {
                     ++counts[std::nullopt];  // Its successor is catching up.
@@ -227,11 +247,6 @@ struct Advice {
     Fate fate = Fate::kUntouched;
     std::string text;
 };
-
-bool lacks_majority(const ClusterStatus& status, GroupId group) {
-    const control::Sight sight{[&status](NodeId node) { return status.is_up(node); }, {}};
-    return !control::has_live_majority(sight, *status.directory.find(group));
-}
 
 // A home that has resigned, as on an old disk, waits for the only region that is sure to have all
 // its writes. The rule `always` lets it, or another region, go on without them.

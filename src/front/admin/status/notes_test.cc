@@ -67,6 +67,25 @@ TEST(HealingNotes, SayWhatHappensOrWhyNot) {
     EXPECT_TRUE(first_note(state).contains("paused"));
 }
 
+// Node 5 replaces node 2. The group may have made it a voter just before both fell silent.
+TEST(HealingNotes, AChangingGroupWithoutALeaderMakesNothingAgain) {
+    directory::State state = racked("babca");
+    const GroupId group = state.branches_in(*state.keyspace_named("shop")).front();
+    std::map<raft::ReplicaId, directory::Role> roles;
+    for (const raft::ReplicaId id : state.find(group)->initial) {
+        roles[id] = directory::Role::kVoter;
+    }
+    test::apply(state, directory::ReportMembers{group, 1, 1, roles});
+    test::apply(
+        state,
+        directory::PlaceReplica{
+            .group = group, .expected_change = 1, .add = {5}, .remove = roles.begin()->first});
+    ClusterStatus status = with_silent(state, {2, 5});
+    EXPECT_TRUE(notes_on_healing(status).at(0).contains("is made again"));
+    status.without_leader = {group};
+    EXPECT_TRUE(notes_on_healing(status).at(0).contains("no majority that is up"));
+}
+
 TEST(HealingNotes, AReplicaWaitsForRoomInItsRack) {
     const directory::State state = racked("aabcb");
     ClusterStatus status = with_silent(state, {2});
