@@ -152,9 +152,30 @@ bool continues(const directory::Failover& first, const directory::Failover& next
                first.finished.micros() + std::max(next.silent_ms, kApartMsMin) * 1000;
 }
 
+// A home that has resigned for its old disk, and has found no successor, goes on with what it has.
+// Its record names no loss. Another record does, if the home could tell how much it lacks.
+std::vector<directory::Failover> with_lone_homes(const std::vector<directory::Failover>& records) {
+    std::vector<directory::Failover> all;
+    for (directory::Failover one : records) {
+        const auto names_its_loss = [&one](const directory::Failover& other) {
+            return other.is_of_forgotten_writes() && other.from == one.from &&
+                   other.loss_revision > one.id && other.decided <= one.finished.ahead_by(10min);
+        };
+        if (one.cause == FailoverCause::kOldDisk && one.from == one.to && one.lossy == 0 &&
+            one.is_finished()) {
+            if (std::ranges::any_of(records, names_its_loss)) {
+                continue;
+            }
+            one.lossy = one.settled;
+        }
+        all.push_back(one);
+    }
+    return all;
+}
+
 std::vector<directory::Failover> joined_failovers(const directory::Keyspace& keyspace) {
     std::vector<directory::Failover> all;
-    for (const directory::Failover& next : keyspace.failovers) {
+    for (const directory::Failover& next : with_lone_homes(keyspace.failovers)) {
         if (all.empty() || !continues(all.back(), next, keyspace.partitions)) {
             all.push_back(next);
             continue;
@@ -300,7 +321,8 @@ FailoverPlan plan_info(const Safety& safety, RegionId region,
 }
 
 std::vector<FailoverInfo> failover_infos(const State& state, const Obstacle& obstacle) {
-    std::vector<FailoverInfo> all;
+    // A row of forgotten writes has the time of its latest loss, so it stands where that happened.
+    std::multimap<std::uint64_t, FailoverInfo> all;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         for (const directory::Failover& one : joined_failovers(keyspace)) {
             FailoverInfo info = failover_info(state, id, one);
@@ -309,11 +331,11 @@ std::vector<FailoverInfo> failover_infos(const State& state, const Obstacle& obs
                     info.obstacle = std::move(why);
                 }
             }
-            all.insert(std::ranges::upper_bound(all, one.id, {}, &FailoverInfo::id),
-                       std::move(info));
+            all.emplace(std::max(one.id, one.is_of_forgotten_writes() ? one.loss_revision : 0),
+                        std::move(info));
         }
     }
-    return all;
+    return std::ranges::to<std::vector>(std::views::values(all));
 }
 
 }  // namespace distkv::admin

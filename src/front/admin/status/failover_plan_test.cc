@@ -99,6 +99,42 @@ TEST_F(FailoverPlanTest, ReportsOfForgottenWritesShareARowAndMoveNothing) {
     EXPECT_EQ(state.find(homes[0])->deposed, directory::Deposed::kNo);
 }
 
+directory::FailOver loss_to_an_old_disk(GroupId home, Hlc at) {
+    return {.cause = directory::FailoverCause::kOldDisk,
+            .homes = {{home, 0}},
+            .to = {1},
+            .at = at,
+            .forgotten_from = {50},
+            .forgotten_until = at};
+}
+
+TEST_F(FailoverPlanTest, AHomeThatGoesOnWithItsOldDiskHasOneRowAndThatNamesALoss) {
+    raise_feature_level(state);
+    for (const bool knows_its_loss : {false, true}) {
+        directory::State after = state;
+        test::apply(after, directory::FailOver{.cause = directory::FailoverCause::kOldDisk,
+                                               .homes = {{homes[0], 1}}});
+        if (knows_its_loss) {
+            test::apply(after, loss_to_an_old_disk(homes[0], {100}));
+        }
+        test::apply(after, directory::MoveHome{.group = homes[0], .to = homes[0], .epoch = 2});
+        const std::vector<FailoverInfo> rows = failover_infos(after);
+        ASSERT_EQ(rows.size(), 1U);
+        EXPECT_GT(rows[0].lossy, 0U);
+        EXPECT_EQ(rows[0].kept_until.has_value(), knows_its_loss);
+    }
+}
+
+TEST_F(FailoverPlanTest, ASecondLossMovesItsRowBehindWhatCameBetween) {
+    raise_feature_level(state);
+    test::apply(state, loss_to_an_old_disk(homes[0], {100}));
+    test::apply(state, directory::FailOver{.homes = {{homes[0], 1}}, .at = {200}});
+    EXPECT_EQ(failover_infos(state).back().cause, "silence");
+    test::apply(state, loss_to_an_old_disk(homes[0], {300}));
+    ASSERT_EQ(failover_infos(state).size(), 2U);
+    EXPECT_EQ(failover_infos(state).back().cause, "old disk");
+}
+
 TEST_F(FailoverPlanTest, AnOldDiskMayReviveWhatAFailoverHasLost) {
     raise_feature_level(state);
     test::apply(state, commands_for(state, plan({2})).at(0));
