@@ -252,6 +252,22 @@ TEST(Coordinator, ASessionHearsOfItsLossBeforeAnythingIsSent) {
     });
 }
 
+// Change feeds and the audit go by the same list of losses.
+TEST(Coordinator, ASessionHearsOfALossThatLaterFailoversHavePushedOutOfTheReport) {
+    SmallCluster cluster({});
+    model::SessionToken session;
+    SmallCluster::Asking how{.context = {.session = &session}};
+    EXPECT_EQ(cluster.say(kOutsider, "INCR a", how), "1");
+    how.context.seen = session.seen;
+    // Only the first loss reaches back to the session's write.
+    Hlc from = session.seen;
+    for (std::size_t i = 0; i <= directory::kFailoversMax; ++i, from = from.ahead_by(1h)) {
+        cluster.change(directory::FailOver{
+            .homes = {{cluster.group_of("a"), 1}}, .to = kFar, .at = from, .forgotten_from = from});
+    }
+    EXPECT_EQ(cluster.say(kOutsider, "GET a", how), "LOST");
+}
+
 TEST(Coordinator, ASessionRecordsAWriteThatSkipsTheStandbys) {
     in_each_way({}, [](SmallCluster& cluster, world::Address from, Asking how) {
         cluster.say(from, "INCR a", how);

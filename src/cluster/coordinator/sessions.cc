@@ -23,10 +23,7 @@ model::Losses losses_in(const directory::State& directory) {
             loss.parent = parent == nullptr ? "" : parent->name;
             losses.all.push_back(std::move(loss));
         };
-        for (const directory::Failover& failover : keyspace.failovers) {
-            if (keyspace.protection.strong_only) {
-                break;
-            }
+        const auto add_failover = [&](const directory::Failover& failover) {
             if (failover.lossy > 0) {
                 add({.revision = failover.loss_revision, .kept_until = failover.kept_until});
             }
@@ -36,6 +33,10 @@ model::Losses losses_in(const directory::State& directory) {
                      .only_quorum = true});
             }
             losses.latest = std::max(losses.latest, failover.loss_revision);
+        };
+        if (!keyspace.protection.strong_only) {
+            add_failover(keyspace.older_failovers);
+            std::ranges::for_each(keyspace.failovers, add_failover);
         }
         for (const directory::Drop& drop : keyspace.drops) {
             add({.revision = drop.revision,

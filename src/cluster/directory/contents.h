@@ -255,6 +255,9 @@ struct Keyspace : Policy {
     std::string first_name = {};
     // The first slots of the partitions whose regions differed when they were last compared.
     std::set<SlotId> differing = {};
+    // The losses of those that `failovers` no longer has, as one. A cursor may be that old. Only
+    // its fields about losses are set, and only from feature level 2 on.
+    Failover older_failovers = {};
 
     // Whether any partition is active, and whether any is not.
     [[nodiscard]] bool has_active() const {

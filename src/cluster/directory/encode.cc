@@ -469,6 +469,7 @@ void fields(auto& f, Like<Keyspace> auto& keyspace) {
     f.since(model::kFeatureLevel2, keyspace.first_name, {}, base::BytesUpTo{kNameBytesMax});
     f.since(model::kFeatureLevel2, keyspace.differing, {},
             [](auto& f, auto& slots) { f.set(slots, kPartitionsMax, "slot"); });
+    f.since(model::kFeatureLevel2, keyspace.older_failovers, {});
 }
 
 void fields(auto& f, Like<Replica> auto& replica) {

@@ -152,6 +152,30 @@ TEST(DirectoryHomes, RememberThatTheirRegionsDiffer) {
     EXPECT_TRUE(state.find(kMoving)->differing.empty());
 }
 
+// A session is told of each loss whose revision is above the last one that it was checked against.
+TEST(DirectoryHomes, TheFailoverThatEndsLastHasTheLatestLoss) {
+    State state;
+    done(state, bootstrap_of(2, 1));
+    done(state, join_of(2, "away"));
+    done(state, StartServing{NodeId{2}});
+    done(state, SetRegions{kMoving, 1, {kFirstHome, kNextHome}});
+    done(state, OpenBranches{kMoving, kNextHome, {{NodeId{2}}, {NodeId{2}}}});
+    const std::vector<GroupId> homes = state.branches_in(kMoving);
+    const std::vector<GroupId> aways = state.branches_in(kMoving, kNextHome);
+    const auto lose = [&state](GroupId from, GroupId to) {
+        done(state,
+             MoveHome{.group = from, .to = to, .epoch = state.find(from)->epoch, .lossy = true});
+    };
+    done(state, FailOver{.cause = FailoverCause::kForced, .homes = {{homes[0], 1}, {homes[1], 1}}});
+    lose(homes[0], aways[0]);
+    done(state, FailOver{.cause = FailoverCause::kForced, .homes = {{aways[0], 3}}});
+    lose(aways[0], homes[0]);
+    lose(homes[1], aways[1]);
+    const std::vector<Failover>& all = state.find(kMoving)->failovers;
+    ASSERT_EQ(all.size(), 2U);
+    EXPECT_GT(all[0].loss_revision, all[1].loss_revision);
+}
+
 TEST(DirectoryHomes, MayStayAfterAll) {
     auto [state, home, away, far] = three_branches();
     const MoveHome stay{.group = home, .to = home, .epoch = 1, .after = at(5)};

@@ -109,6 +109,18 @@ struct Failover {
     [[nodiscard]] bool is_of_forgotten_writes() const {
         return cause == FailoverCause::kOldDisk && from == to && lossy > 0;
     }
+    // Makes it stand for the losses of both failovers.
+    void add_losses_of(const Failover& other) {
+        if (other.lossy > 0) {
+            kept_until = lossy == 0 ? other.kept_until : std::min(kept_until, other.kept_until);
+        }
+        if (other.quorum_kept_until) {
+            quorum_kept_until =
+                std::min(*other.quorum_kept_until, quorum_kept_until.value_or(time::kHlcMax));
+        }
+        lossy += other.lossy;
+        loss_revision = std::max(loss_revision, other.loss_revision);
+    }
     bool operator==(const Failover&) const = default;
 };
 inline constexpr std::size_t kFailoversMax = 16;  // A keyspace remembers the latest ones.

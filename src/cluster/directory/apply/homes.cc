@@ -68,8 +68,11 @@ void note_settled(const MoveHome& command, RegionId to, std::uint64_t revision,
     }
 }
 
-Failover& add_failover(const Failover& failover, Keyspace& keyspace) {
+Failover& add_failover(const Cluster& cluster, const Failover& failover, Keyspace& keyspace) {
     if (keyspace.failovers.size() == kFailoversMax) {
+        if (cluster.feature_level >= model::kFeatureLevel2) {
+            keyspace.older_failovers.add_losses_of(keyspace.failovers.front());
+        }
         keyspace.failovers.erase(keyspace.failovers.begin());
     }
     return keyspace.failovers.emplace_back(failover);
@@ -79,8 +82,9 @@ Failover& add_failover(const Failover& failover, Keyspace& keyspace) {
 // since their first write, which therefore counts all partitions. If a report reaches further back
 // than that record, or names writes from after it, sessions and feeds must check themselves again.
 // Returns whether anything has changed.
-bool note_forgotten(const FailOver& command, std::uint64_t revision, Keyspace& keyspace) {
+bool note_forgotten(const FailOver& command, const Cluster& cluster, Keyspace& keyspace) {
     CHECK(command.forgotten_from != Hlc{}, "the record would say that all writes are kept");
+    const std::uint64_t revision = cluster.revision + 1;
     const Hlc kept_until{command.forgotten_from.word - 1};
     for (Failover& known : keyspace.failovers) {
         if (known.is_of_forgotten_writes() && known.from == command.to &&
@@ -98,7 +102,8 @@ bool note_forgotten(const FailOver& command, std::uint64_t revision, Keyspace& k
             return true;
         }
     }
-    add_failover({.id = revision,
+    add_failover(cluster,
+                 {.id = revision,
                   .cause = FailoverCause::kOldDisk,
                   .from = command.to,
                   .to = command.to,
@@ -186,7 +191,8 @@ bool fail_over(Editor& state, GroupId group, const FailOver& command) {
     }
     // Homes that are deposed a moment later belong to the same failover.
     if (failover == nullptr || (planned && failover->id != id)) {
-        failover = &add_failover({.id = id,
+        failover = &add_failover(state.cluster(),
+                                 {.id = id,
                                   .cause = command.cause,
                                   .from = home.region,
                                   .to = home.region,
@@ -292,8 +298,8 @@ Result<Answer> run(Editor& state, const FailOver& command) {
     for (const auto& [group, epoch] : command.homes) {
         if (command.forgotten_from != Hlc{}) {
             if (state.live_branch(group) && state.cluster().regions.contains(command.to)) {
-                answer.changed |= note_forgotten(command, state.revision() + 1,
-                                                 state.at(state.find(group)->keyspace));
+                answer.changed |=
+                    note_forgotten(command, state.cluster(), state.at(state.find(group)->keyspace));
             }
         } else if (state.home_at(group, epoch) && !state.followers_of(group).empty() &&
                    fail_over(state, group, command)) {

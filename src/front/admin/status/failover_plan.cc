@@ -181,21 +181,13 @@ std::vector<directory::Failover> joined_failovers(const directory::Keyspace& key
             continue;
         }
         directory::Failover& first = all.back();
-        if (next.lossy > 0) {
-            first.kept_until =
-                first.lossy == 0 ? next.kept_until : std::min(first.kept_until, next.kept_until);
-        }
-        if (next.quorum_kept_until) {
-            first.quorum_kept_until =
-                std::min(*next.quorum_kept_until, first.quorum_kept_until.value_or(time::kHlcMax));
-        }
+        first.add_losses_of(next);
         first.is_unverified = first.is_unverified || next.is_unverified;
         first.is_cut = false;  // Only a record of all partitions is cut.
         first.to = first.to == first.from ? next.to : first.to;
         first.finished = std::max(first.finished, next.finished);
         first.partitions += next.partitions;
         first.settled += next.settled;
-        first.lossy += next.lossy;
     }
     return all;
 }
