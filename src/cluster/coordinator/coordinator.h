@@ -94,6 +94,9 @@ public:
 
     // What failovers may have lost, as this node knows it. Valid until the caller waits.
     const model::Losses& losses() { return sessions_.losses(); }
+    Result<void> check_knows_losses(const model::Request& request) {
+        return sessions_.check_knows_losses(request);
+    }
 
     [[nodiscard]] const CoordinatorCounts& counts() const { return counts_; }
     [[nodiscard]] const Polls& polls() const { return polls_; }

@@ -322,6 +322,9 @@ void RetryingCall::attempt(MonoTime now) {
         }
         admitted_ = *admitted;
     }
+    if (request_ != nullptr) {
+        request_->known_loss = request_->epoch > 0 ? sessions_.known_loss() : 0;
+    }
     send(pick(), now);
 }
 

@@ -85,6 +85,24 @@ Result<std::uint64_t> Sessions::admit(const model::Context& context) {
     return std::max(known.latest, context.session->checked);
 }
 
+std::uint64_t Sessions::known_loss() {
+    return parts_.directory().cluster().feature_level < model::kFeatureLevel2 ? 0 : losses().latest;
+}
+
+Result<void> Sessions::check_knows_losses(const model::Request& request) {
+    if (request.epoch == 0 || request.known_loss >= known_loss()) {
+        return {};
+    }
+    const directory::Keyspace* const keyspace = parts_.directory().find(request.context.keyspace);
+    for (const model::Losses::Loss& loss : losses().all) {
+        if (keyspace != nullptr && loss.keyspace == keyspace->name &&
+            loss.revision > request.known_loss && loss.kept_until < request.context.seen) {
+            return fail(Errc::kRetry, "this node has not heard of the last failover yet");
+        }
+    }
+    return {};
+}
+
 // The answer is joined with the losses that its attempt was checked against. Otherwise an answer of
 // the new home, whose stamp is above the cut, would later pass for a write that was lost.
 void Sessions::add_answer(const model::Context& context, std::uint64_t admitted, Hlc at,

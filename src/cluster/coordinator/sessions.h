@@ -4,6 +4,9 @@
 // must hear of that before it gets another answer. So each attempt is checked against the losses in
 // this node's copy of the directory, and names the epoch of that copy. A replica with the data of a
 // later home refuses the attempt, so a copy that lags cannot hide a loss.
+//
+// A transaction reaches further partitions by the directory of its driver. So the attempt names the
+// latest loss in this node's copy too, and the driver refuses it if its own copy has a later one.
 #pragma once
 
 #include "coordinator/router.h"
@@ -18,6 +21,11 @@ public:
     const model::Losses& losses();
     // Checks the session before an attempt. Returns the last loss that it was checked against.
     Result<std::uint64_t> admit(const model::Context& context);
+    // Returns Request::known_loss for a request with an epoch.
+    std::uint64_t known_loss();
+    // For the driver of a transaction. kRetry: the request's sender does not know of a loss yet
+    // that may concern its session.
+    Result<void> check_knows_losses(const model::Request& request);
     // Adds the answer of that attempt to the session. Call add_region() first: the region may have
     // been dropped since the attempt was admitted.
     void add_answer(const model::Context& context, std::uint64_t admitted, Hlc at, bool writes);

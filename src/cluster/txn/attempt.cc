@@ -69,6 +69,12 @@ Task<std::optional<Failure>> Attempt::decide() {
         auto evaluating = is_large_ ? evaluate_large() : evaluate();
         co_await std::move(evaluating);
     }
+    // A fetch may have waited through a failover. After this, a failover would take the locks away.
+    for (const Member* const member : batch()) {
+        if (Result<void> known = parts_.coordinator.check_knows_losses(member->request); !known) {
+            fail({Failure::Kind::kRefusal, std::move(known).error()});
+        }
+    }
     if (!failure_ && fetched_.take_refused_listing() && options_.partitions.size() == 1 &&
         std::ranges::any_of(batch(), &Member::may_return)) {
         batch().front()->lists_keys = batch().size() == 1;

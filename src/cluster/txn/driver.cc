@@ -125,6 +125,7 @@ Task<Driver::Driven> Driver::read_past(const Request& request) {
     for (Hlc as_of = *request.context.as_of;;) {
         Snapshot snapshot(parts_, request.context.keyspace, as_of);
         Result<Reply> reply = co_await snapshot.run(request.ops, budget);
+        CO_TRY(parts_.coordinator.check_knows_losses(request));
         if (!snapshot.moved_to()) {
             co_return reply;
         }

@@ -83,6 +83,28 @@ TEST_F(Transactions, ASnapshotThatTurnsToTheHomesLeavesTheWritesOfItsPipeline) {
     EXPECT_EQ(say("GET d"), "-");
 }
 
+// The loss is in another partition than the first key, and comes after the session was checked.
+TEST_F(Transactions, OneDoesNotRunOnALossThatItsSessionHasNotHeardOf) {
+    model::SessionToken session;
+    Asking how{.context = {.session = &session}};
+    EXPECT_EQ(say(kOutsider, "INCR c", how), "1");
+    how.context.seen = session.seen;
+    const Sent sent = send(kOutsider, ops_of("INCR a, INCR c"), how);
+    const Counts& counts = driver_of("a").counts();
+    pass_until([&] { return counts.attempts > 0; });
+    change(directory::FailOver{.homes = {{group_of("c"), 1}},
+                               .to = kFar,
+                               .at = session.seen,
+                               .forgotten_from = session.seen});
+    EXPECT_EQ(hear(sent), "LOST");
+    EXPECT_EQ(say("MGET a c"), "- 1");
+
+    session = {};
+    EXPECT_EQ(say(kOutsider, "INCR c", how), "2");
+    how.context.seen = session.seen;
+    EXPECT_EQ(say(kOutsider, "INCR a, INCR c", how), "1 3") << "a later session knows the loss";
+}
+
 // Its messages lock no key of their own, so it does not need the partition of the empty key.
 TEST_F(Transactions, APipelineOfManyStagesIsOne) {
     cut(home_of("c"), home_of(""));

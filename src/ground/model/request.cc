@@ -14,6 +14,7 @@ namespace {
 constexpr std::uint8_t kReplayFollows = 1;
 constexpr std::uint8_t kRepeated = 8;  // Among the flags of a request.
 constexpr std::uint8_t kHasEpoch = 16;
+constexpr std::uint8_t kKnowsLoss = 32;
 
 // The parts of an action that may be long.
 std::pair<ByteView, ByteView> bytes_of(const Action& action) {
@@ -272,16 +273,20 @@ void context_fields(auto& f, Like<Request> auto& request, Explanation* explanati
     constexpr int kWishesMax = 2 * static_cast<int>(WriteLevel::kStrong) + 1;
     int flags = 2 * static_cast<int>(context.write_level) +
                 (context.explanation != nullptr ? 1 : 0) + (request.is_repeated ? kRepeated : 0) +
-                (request.epoch > 0 ? kHasEpoch : 0);
-    f.choice(flags, kHasEpoch + kRepeated + kWishesMax, "flags");
+                (request.epoch > 0 ? kHasEpoch : 0) + (request.known_loss > 0 ? kKnowsLoss : 0);
+    f.choice(flags, kKnowsLoss + kHasEpoch + kRepeated + kWishesMax, "flags");
     const int wishes = flags % kRepeated;
     f.check(wishes <= kWishesMax, "an unknown write level");
     f.derive(context.write_level, static_cast<WriteLevel>(wishes / 2));
     f.derive(context.explanation, wishes % 2 == 1 ? explanation : nullptr);
     f.derive(request.is_repeated, flags % kHasEpoch >= kRepeated);
-    if (flags >= kHasEpoch) {
+    if (flags % kKnowsLoss >= kHasEpoch) {
         f.field(request.epoch, "epoch");
         f.check(request.epoch > 0, "epochs begin with 1");
+    }
+    if (flags >= kKnowsLoss) {
+        f.field(request.known_loss, "known loss");
+        f.check(request.known_loss > 0, "a loss is announced, and it is zero");
     }
 }
 

@@ -58,6 +58,9 @@ struct Request {
     // If set, the first message that it publishes names this one, and the reply says whether it has
     // published any. It needs feature level 2.
     std::optional<MessagePlace> previous_message = {};
+    // Only with an epoch: the latest loss that the asker knows (Losses::latest). A transaction also
+    // uses other partitions, whose epochs it does not name. It needs feature level 2.
+    std::uint64_t known_loss = 0;
     bool operator==(const Request&) const = default;
 
     [[nodiscard]] bool writes() const;
@@ -131,7 +134,8 @@ std::size_t bytes_max_of(const OpReply& answer);
 //             + 128 names a previous message: after all those, varint slot and 8 bytes stamp
 //     bytes   name of the client, varint region
 //     byte    1 wants explanation + 2 write level + 8 is repeated + 16 has an epoch
-//     varint  the epoch, if it has one
+//             + 32 knows a loss
+//     varint  the epoch, if it has one; then the revision of that loss, if it knows one
 //     varint  coordinator, varint incarnation, varint sequence: the proposal id
 //     varint  needs from
 //     varint  watched, at most kCommandElementsMax, then of each: bytes key, dot (8 bytes stamp,
