@@ -259,7 +259,8 @@ Result<Chains> chains_in(const Anchor& anchor, const std::string& identity, Hlc 
             return refuse("is damaged: " + chain.error().detail);
         }
         if (identity_of(chain->cluster, chain->keyspace) != identity) {
-            return refuse("is of another cluster or keyspace, or of one that was dropped");
+            return refuse(
+                "is of another keyspace or cluster; a restore or a recovery makes a new one");
         }
         chains[chain->slots.from].push_back(*chain);
     }

@@ -231,7 +231,8 @@ Result<FeedLoss> Feed::unchecked_loss() {
     }
     if (cursor_.cluster != cluster_.id() || cursor_.keyspace != journal.keyspace) {
         return fail(Errc::kInvalid,
-                    "the cursor belongs to another keyspace, or to one that was dropped");
+                    "the cursor belongs to another keyspace, to one that was dropped, or to the "
+                    "time before `distkv cluster recover`");
     }
     if (journal.revision < cursor_.checked) {
         return fail(Errc::kRetry, "this node has not heard of the last failover yet");
