@@ -225,7 +225,7 @@ TEST(CommandLine, EachMistakeInTheSettingsHasItsOwnLine) {
 }
 
 TEST(CommandLine, SaysItsVersion) {
-    EXPECT_EQ(run_line("--version").out, "distkv 1.0.0\n");
+    EXPECT_EQ(run_line("--version").out, "distkv 1.1.0\n");
 }
 
 TEST(CommandLine, LimitsWhatAStrangerSends) {

@@ -19,7 +19,13 @@ from real_nodes import ROOT, Node, Redis, distkv, expect, free_ports, must, wait
 
 GOLDEN = ROOT / "tests" / "golden"
 IN_2100 = 4_102_444_800
-KEYSPACES = {"shop": "partitions=2 journal=30d audit=on", "carts": "partitions=1 mode=active regions=local"}
+KEYSPACES = {"shop": "partitions=2 journal=30d audit=on", "carts": "partitions=1 mode=active regions=local",
+             "likes": "partitions=1 mode=active regions=local journal=30d idempotency=regional",
+             "small": "partitions=1 journal=30d database=16", "growing": "partitions=auto"}
+# What the operator does after the writes of each half. Feature level 2 has added all of it.
+ORDERS = {"1": ("keyspace set small partitions=2 --wait", "keyspace rename small large",
+                "index create by_b --from likes --match hash* --field b", "cluster heal --after 1h"),
+          "2": ("keyspace set large partitions=4 --wait",)}
 # Each line has writes, and then the read that shows them. @ stands for the half.
 ANYWHERE = f"""
 SET text@ first; APPEND text@ second; GET text@
@@ -42,6 +48,19 @@ EAPPEND account@ 0 open-1 opened Ada; EREAD account@ 1
 RESERVATION STOCK seats@ 5; RESERVE seats@ order 3; RESERVATION COMMIT seats@ order; RESERVATION AUDIT seats@
 ACL SETUSER user@ on >secret ~text* +get; ACL DRYRUN user@ GET text
 """
+# Feature level 2 has added a user's own keyspace, level and rate, the time at which a consumer last took an
+# entry, and long answers in the log. In an active keyspace, it has added lives and idempotency keys.
+PRIMARY_AT_LEVEL_2 = f"""
+ACL SETUSER app@ on >secret keyspace=shop level=strong maxrequests=100 ~* +get; ACL GETUSER app@
+XREADGROUP GROUP packers bob STREAMS stream@ >; XINFO STREAM stream@ FULL
+RPUSH long@ {"x" * 5000} short; LPOP long@; LRANGE long@ 0 -1
+"""
+ACTIVE_AT_LEVEL_2 = f"""
+SET again@ 1 EXAT {IN_2100}; DEL again@; INCR again@; EXPIRETIME again@
+IDEMPOTENT {{once@}}key INCR {{once@}}; IDEMPOTENT {{once@}}key INCR {{once@}}; GET {{once@}}
+"""
+SCRIPTS = (("shop", ANYWHERE + PRIMARY + PRIMARY_AT_LEVEL_2), ("carts", ANYWHERE),
+           ("likes", ANYWHERE + ACTIVE_AT_LEVEL_2), ("16", ANYWHERE), ("growing", ANYWHERE))
 
 
 def start(stack, folder, data):
@@ -78,13 +97,15 @@ def make(stack, folder, into):
     back_up = f"backup run {folder}/backup --key-file {folder}/key"
     for name, settings in KEYSPACES.items():
         distkv(at, f"keyspace create {name} {settings}")
-    answers = list(write_half(node, "1"))
-    distkv(at, back_up)
+    answers = list(write_half(node, "1", SCRIPTS))
+    for words in (*ORDERS["1"], back_up):
+        distkv(at, words)
     node.stop_and_count()
     node.start()
     node.wait_until_ready()
-    answers += write_half(node, "2")
-    distkv(at, back_up)
+    answers += write_half(node, "2", SCRIPTS)
+    for words in (*ORDERS["2"], back_up):
+        distkv(at, words)
     node.kill()
     into.mkdir(parents=True)
     with tarfile.open(into / "files.tar.xz", "w:xz") as archive:

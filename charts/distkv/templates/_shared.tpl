@@ -48,7 +48,7 @@ volumes:
 
 {{/* What all containers have. It ends in the list of mounts, so that more can follow. */}}
 {{- define "distkv.container" -}}
-image: {{ required "set `image` to the image of DistKV, such as registry.example.com/distkv:1.0.0" .Values.image }}
+image: {{ required "set `image` to the image of DistKV, such as registry.example.com/distkv:1.1.0" .Values.image }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
   allowPrivilegeEscalation: false

@@ -5,6 +5,6 @@
 
 namespace distkv::base {
 
-inline constexpr std::string_view kVersion = "1.0.0";
+inline constexpr std::string_view kVersion = "1.1.0";
 
 }  // namespace distkv::base

@@ -5,15 +5,16 @@
 // cluster's level (directory::Cluster::feature_level), for ever. Every node can read what the level
 // allows; data written at a lower level is read with defaults.
 //
-// Release 1.0 is level 1. Add a new format to the highest level if no released program knows that
-// level yet. Otherwise add a level.
+// Release 1.0 is level 1, and release 1.1 is level 2. Both are frozen, and tests/golden has data of
+// each. Add a new format to the highest level only if no released program knows that level yet.
+// Otherwise add a level.
 #pragma once
 
 #include "base/prelude.h"
 
 namespace distkv::model {
 
-// The formats that came after release 1.0. They may still change until release 1.1.
+// The formats that release 1.1 has added. Decision 19 lists them.
 inline constexpr std::uint8_t kFeatureLevel2 = 2;
 
 // The highest level that this program can read.
