@@ -42,11 +42,6 @@ std::vector<NodeId> those(const ClusterStatus& status, const std::function<bool(
     return found;
 }
 
-// A restore or an import closes a keyspace, and may have died. Read-only is an operator's choice.
-bool is_closed(const directory::Keyspace& keyspace) {
-    return keyspace.access == model::Access::kClosed && !check_access(keyspace);
-}
-
 // These say what is wrong, and what to do. The worst comes first: operators read one sentence.
 
 std::string hanging_disks(const ClusterStatus& status) {
@@ -412,8 +407,8 @@ Verdict verdict_on_the_present(const ClusterStatus& status) {
     }
     // This may last for days, so it hides nothing else.
     for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
-        if (is_closed(keyspace)) {
-            return {.healthy = false, .text = capital(check_access(keyspace).error().detail)};
+        if (const Result<void> open = check_access(keyspace); !open) {
+            return {.healthy = false, .text = capital(open.error().detail)};
         }
     }
     std::size_t changing = 0;
@@ -434,7 +429,6 @@ Verdict verdict_on_the_present(const ClusterStatus& status) {
             !directory::unconfirmed_nodes(status.directory, keyspace).empty()) {
             moving += "; keyspace '" + keyspace.name + "' is pinning";
         }
-        moving += check_access(keyspace) ? "" : "; keyspace '" + keyspace.name + "' is read-only";
     }
     return {.healthy = true,
             .text = "Healthy: " + many(status.nodes.size(), "node") + " up" + moving + "."};
@@ -458,7 +452,7 @@ bool takes_all_writes(const ClusterStatus& status) {
             (!keyspace.rules().has_home && here != nullptr && branch.region == here->region);
         if (keyspace.state == directory::KeyspaceState::kLive && takes_writes &&
             !branch.is_twin() &&
-            (!control::has_live_majority({appends, {}}, branch) || is_closed(keyspace))) {
+            (!control::has_live_majority({appends, {}}, branch) || !check_access(keyspace))) {
             return false;
         }
     }

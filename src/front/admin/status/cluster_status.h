@@ -47,7 +47,7 @@ struct Verdict {
 };
 Verdict verdict_on(const ClusterStatus& status);
 
-// False if some keys cannot be written, unless they are read-only. The verdict is then not healthy.
+// False if some keys cannot be written. The verdict is then not healthy.
 bool takes_all_writes(const ClusterStatus& status);
 
 // Names the stamps that a wrong clock has left ahead of the time, and the cure; empty if none are.

@@ -62,14 +62,12 @@ TEST(ClusterStatus, AKeyspaceThatClientsCannotWriteIsNamedUnlessItIsAView) {
                 .name = "shop", .policy = policy, .created = {2}, .placement = {{NodeId{1}}}});
         return verdict_on(status_of(state));
     };
-    for (const auto& [access, words] :
-         {std::pair(model::Access::kClosed, "'shop' takes no writes: it is closed"),
-          std::pair(model::Access::kReadOnly, "'shop' is read-only")}) {
+    for (const auto& [access, word] : {std::pair(model::Access::kClosed, "closed"),
+                                       std::pair(model::Access::kReadOnly, "read-only")}) {
         const Verdict verdict = verdict_with({.access = access});
-        EXPECT_EQ(verdict.healthy, access == model::Access::kReadOnly);
-        EXPECT_TRUE(verdict.text.contains(words)) << verdict.text;
-        const Verdict of_view = verdict_with({.access = access, .view = "any"});
-        EXPECT_TRUE(of_view.healthy && !of_view.text.contains("shop")) << of_view.text;
+        EXPECT_FALSE(verdict.healthy);
+        EXPECT_TRUE(verdict.text.contains(std::string("'shop' takes no writes: it is ") + word));
+        EXPECT_TRUE(verdict_with({.access = access, .view = "any"}).healthy);
     }
 }
 
