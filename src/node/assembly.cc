@@ -92,8 +92,8 @@ public:
         running.served.topology().set_networks(options.client_networks);
         running.served.recorder().set_options(options.trace);
         running.service.set_process(options.process);
-        running.service.set_await_other_nodes(
-            std::bind_front(&admin::RegionWatch::await_directory_everywhere, &watch));
+        running.service.await_other_nodes =
+            std::bind_front(&admin::RegionWatch::await_directory_everywhere, &watch);
         running.service.users().limits = options.client_limits;
         if (options.own_hosts) {
             running.service.set_own_hosts(*options.own_hosts);

@@ -34,5 +34,9 @@ std::uint64_t elements_to_match(const base::Glob& pattern, std::uint64_t bytes);
 
 // Answers "HSCAN key cursor ...", or the same of SSCAN or ZSCAN.
 Result<void> scan_collection(Invocation& call, crdt::Type type);
+template <crdt::Type kType>
+Result<void> scan_of(Invocation& call) {
+    return scan_collection(call, kType);
+}
 
 }  // namespace distkv::commands

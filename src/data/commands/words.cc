@@ -22,14 +22,10 @@ constexpr int kDigits = 17;
 static_assert(std::numeric_limits<long double>::max_exponent10 + kDigits + 3 < kBufferBytes,
               "the largest number can be printed");
 
-bool starts_as_hex(ByteView digits) {
-    return digits.starts_with("0x") || digits.starts_with("0X");
-}
-
 // Parses a text that has no sign, with from_chars.
 std::optional<long double> parse_magnitude(ByteView digits) {
     auto format = std::chars_format::general;
-    if (starts_as_hex(digits)) {
+    if (digits.starts_with("0x") || digits.starts_with("0X")) {
         digits.remove_prefix(2);
         format = std::chars_format::hex;
         if (digits.find_first_of("0123456789abcdefABCDEF.") != 0) {

@@ -33,6 +33,15 @@ bool is_among(ByteView name, ByteView names);
 std::string lower_case(ByteView word);
 std::string upper_case(ByteView word);
 
+// Returns the member of the enum that the word names. `names` are in the order of the enum.
+template <class Enum>
+Result<Enum> choice_in(ByteView word, std::initializer_list<ByteView> names,
+                       ByteView error = kSyntaxError) {
+    const auto found = std::ranges::find_if(names, std::bind_front(says, word));
+    const auto place = static_cast<Enum>(found - names.begin());
+    return found == names.end() ? refuse(error) : Result<Enum>(place);
+}
+
 // Accepts only the canonical form: no plus, no blanks, no leading zeros.
 Result<std::int64_t> integer_in(ByteView word);
 

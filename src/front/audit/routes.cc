@@ -113,7 +113,7 @@ Task<Result<JournalCopy>> read_journal_copy(const RouteParts& parts, ReadCopy re
 
 std::vector<http::HttpRoute> routes(const admin::Parts& parts, Notary& notary) {
     const RouteParts all{parts, notary};
-    parts.service.set_trace(std::bind_front(answer_command, all));
+    parts.service.trace = std::bind_front(answer_command, all);
     http::HttpRoute trace = admin::route(kTraceKeys, all, answer_trace);
     trace.refuse = [](const http::HttpTurn& turn) {
         const ByteView words[] = {"trace"};

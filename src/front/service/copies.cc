@@ -1,6 +1,5 @@
 #include "service/copies.h"
 
-#include "base/fields.h"
 #include "commands/copies/pieces.h"
 #include "model/hidden.h"
 #include "model/slot.h"
@@ -10,22 +9,6 @@
 namespace distkv::service {
 
 using commands::Fill;
-
-void fields(auto& f, base::Like<CopyPage> auto& page) {
-    // A program of release 1.0 would take an omitted key for a deleted one, so it must fail there.
-    f.version(std::ranges::count(page.changes, kOmittedEvent, &model::Change::event) > 0 ? 2 : 1,
-              2);
-    f.list(page.changes, base::kUnbounded, "change");
-    f.bytes(page.cursor, kCopyBytesMax);
-    f.maybe(page.mark, "has a mark");
-    f(page.scanned_slots, page.has_journal, page.now);
-}
-
-void fields(auto& f, base::Like<NamedKeys> auto& named) {
-    f.version(1);
-    f.list(named.keys, kNamedKeysMax, "key", base::BytesUpTo{base::limits::kKeyBytesMax});
-    f.bytes(named.from, 2 * base::limits::kElementBytesMax);
-}
 
 namespace {
 
@@ -182,14 +165,6 @@ Task<Result<void>> send_queues(World& world, Cluster& cluster, model::Context co
 
 }  // namespace
 
-void CopyPage::encode(base::Encoder& out) const {
-    base::write_fields(out, *this);
-}
-
-Result<CopyPage> CopyPage::decode(base::Decoder& in) {
-    return base::read_fields<CopyPage>(in);
-}
-
 Task<Result<CopyPage>> read_copy(World& world, Cluster& cluster, model::Context context, Bytes from,
                                  Duration patience) {
     CopyPage page{.now = cluster.now()};
@@ -205,14 +180,6 @@ Task<Result<CopyPage>> read_copy(World& world, Cluster& cluster, model::Context 
     page.scanned_slots = cursor.scan ? cursor.scan->place.slot().value : model::kSlots;
     page.has_journal = cursor.has_journal;
     co_return page;
-}
-
-void NamedKeys::encode(base::Encoder& out) const {
-    base::write_fields(out, *this);
-}
-
-Result<NamedKeys> NamedKeys::decode(base::Decoder& in) {
-    return base::read_fields<NamedKeys>(in);
 }
 
 Task<Result<CopyPage>> read_named(Cluster& cluster, model::Context context, NamedKeys named) {

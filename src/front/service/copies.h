@@ -3,7 +3,9 @@
 #pragma once
 
 #include "base/digits.h"
+#include "base/fields.h"
 #include "commands/copies/fill.h"
+#include "commands/labels.h"
 #include "service/cluster.h"
 #include "world/world.h"
 
@@ -23,24 +25,36 @@ struct CopyPage {
     std::uint64_t scanned_slots = 0;  // model::kSlots once the scan has ended.
     bool has_journal = false;         // Else the copy ends with the scan, and has no mark.
     Hlc now = {};                     // By the node's clock.
-
-    void encode(base::Encoder& out) const;
-    static Result<CopyPage> decode(base::Decoder& in);
 };
+
+void fields(auto& f, base::Like<CopyPage> auto& page) {
+    // A program of release 1.0 would take an omitted key for a deleted one, so it must fail there.
+    const bool omits =
+        std::ranges::contains(page.changes, commands::kOmittedEvent, &model::Change::event);
+    f.version(omits ? 2 : 1, 2);
+    f.list(page.changes, base::kUnbounded, "change");
+    f.bytes(page.cursor, kCopyBytesMax);
+    f.maybe(page.mark, "has a mark");
+    f(page.scanned_slots, page.has_journal, page.now);
+}
 
 // `from` is "snapshot", "now", a cursor, or "scan" for a snapshot that uses no journal. It waits up
 // to `patience` for the first change.
 Task<Result<CopyPage>> read_copy(World& world, Cluster& cluster, model::Context context, Bytes from,
                                  Duration patience);
 
+inline constexpr std::size_t kNamedKeysMax = 512;
+
 struct NamedKeys {
     std::vector<Bytes> keys;
     Bytes from = {};  // Where the first key goes on, or empty.
-
-    void encode(base::Encoder& out) const;
-    static Result<NamedKeys> decode(base::Decoder& in);
 };
-inline constexpr std::size_t kNamedKeysMax = 512;
+
+void fields(auto& f, base::Like<NamedKeys> auto& named) {
+    f.version(1);
+    f.list(named.keys, kNamedKeysMax, "key", base::BytesUpTo{base::limits::kKeyBytesMax});
+    f.bytes(named.from, 2 * base::limits::kElementBytesMax);
+}
 
 // Reads the named keys in order until the page is full, and returns at least one change. A missing
 // key gives a change of type 0. If the page has a cursor, its last key continues there.

@@ -4,17 +4,8 @@
 
 namespace distkv::service {
 
-Task<void> Service::await_other_nodes(time::Budget budget) {
-    if (await_other_nodes_) {
-        co_await await_other_nodes_(budget);
-    }
-}
-
-Task<Result<wire::Json>> Service::trace(TraceQuery query) {
-    if (!trace_) {
-        co_return fail(Errc::kInvalid, "this server keeps no journal");
-    }
-    co_return co_await trace_(std::move(query));
+Task<Result<wire::Json>> Service::trace_without_journal(TraceQuery /*query*/) {
+    co_return fail(Errc::kInvalid, "this server keeps no journal");
 }
 
 void Service::write_access_metrics(metrics::MetricsText& text) {

@@ -64,7 +64,6 @@ struct TraceQuery {
     std::optional<std::string> since = {};
     std::optional<std::uint64_t> limit = {};
 };
-using AskTrace = std::function<Task<Result<wire::Json>>(TraceQuery)>;
 
 // The hooks of node/explain/recorder.h. Without a whole node, as in tests, they do nothing.
 struct Explainer {
@@ -92,13 +91,10 @@ public:
     }
 
     // Only a whole node traces keys (audit/routes.h). The caller has checked the rights.
-    void set_trace(AskTrace ask) { trace_ = std::move(ask); }
-    Task<Result<wire::Json>> trace(TraceQuery query);
+    std::function<Task<Result<wire::Json>>(TraceQuery)> trace = trace_without_journal;
 
     // Waits some seconds at most until all nodes that are up have this node's settings.
-    using AwaitOtherNodes = std::function<Task<void>(time::Budget)>;
-    void set_await_other_nodes(AwaitOtherNodes await) { await_other_nodes_ = std::move(await); }
-    Task<void> await_other_nodes(time::Budget budget);
+    std::function<Task<void>(time::Budget)> await_other_nodes = await_no_nodes;
 
     // Adds what a user has changed to the cluster's events, in the background. Only a whole node
     // does. Monitors in all regions can read the text, so it must have no secret, key or value.
@@ -125,6 +121,9 @@ public:
     }
 
 private:
+    static Task<Result<wire::Json>> trace_without_journal(TraceQuery query);
+    static Task<void> await_no_nodes(time::Budget /*budget*/) { co_return; }
+
     World& world_;
     Cluster& cluster_;
     Duration timeout_;
@@ -132,8 +131,6 @@ private:
     Counters counters_;
     HttpCounters http_counters_;
     AskProcess process_;
-    AskTrace trace_;
-    AwaitOtherNodes await_other_nodes_;
     Explainer explainer_;
     std::optional<std::vector<std::string>> own_hosts_;
     AuditLog audit_{world_};

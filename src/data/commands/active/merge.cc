@@ -142,6 +142,7 @@ Result<bool> merge_core(Workspace& keys, OpenKey& key, const Effect& effect,
 
 }  // namespace
 
+// The tag is the least number that lies in the slots, as in service::named_partitions().
 Bytes tag_in(model::SlotRange slots) {
     for (std::uint64_t number = 0;; ++number) {
         const SlotId slot = model::slot_of(std::to_string(number));

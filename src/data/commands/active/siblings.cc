@@ -106,9 +106,9 @@ Result<void> siblings_get(Invocation& call) {
     call.out.map(warns ? 3 : 2);
     say_values(call.out, "values", all.values, "context", wire::to_base64(all.context));
     if (warns) {
-        call.out.bulk("warning");
-        call.out.bulk(fmt::format("writes are refused at {} values; write one with this context",
-                                  base::limits::kSiblingsMax));
+        say_values(call.out, "warning",
+                   fmt::format("writes are refused at {} values; write one with this context",
+                               base::limits::kSiblingsMax));
     }
     return {};
 }

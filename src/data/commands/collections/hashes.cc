@@ -178,10 +178,6 @@ Result<void> hvals(Invocation& call) {
     return say_each(call, TRY(living_items(hash)), &Item::value);
 }
 
-Result<void> hscan(Invocation& call) {
-    return scan_collection(call, kHash);
-}
-
 Result<void> say_with_values(Invocation& call, const std::vector<Bytes>& fields) {
     Collection hash = TRY(open_hash(call));
     for (const Bytes& field : fields) {
@@ -245,7 +241,7 @@ constinit const Family kHashCommands = {
     {"hrandfield", -2, kReadonly, kOneKey, "hash", "6.2.0",
      "Returns random fields of a hash.", hrandfield},
     {"hscan", -3, kReadonly, kOneKey, "hash", "2.8.0",
-     "Iterates over the fields and values of a hash.", hscan},
+     "Iterates over the fields and values of a hash.", scan_of<kHash>},
     {"hset", -4, kWrite | kDenyOom | kFast, kOneKey, "hash", "2.0.0",
      "Sets fields of a hash; returns how many are new.", hset},
     {"hsetnx", 4, kWrite | kDenyOom | kFast, kOneKey, "hash", "2.0.0",

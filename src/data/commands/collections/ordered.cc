@@ -61,10 +61,7 @@ Result<Collection> Ordered::open(Invocation& call, ByteView key) const {
 }
 
 Result<End> Ordered::end_in(ByteView word) const {
-    if (!says(word, ends[0]) && !says(word, ends[1])) {
-        return refuse(kSyntaxError);
-    }
-    return says(word, ends[0]) ? End::kFirst : End::kLast;
+    return choice_in<End>(word, {ends[0], ends[1]});
 }
 
 Result<void> Ordered::notify_of_removal(Invocation& call, ByteView event, ByteView key) const {

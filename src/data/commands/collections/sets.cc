@@ -113,10 +113,6 @@ Result<void> srandmember(Invocation& call) {
     return say_bulks(call.out, members);
 }
 
-Result<void> sscan(Invocation& call) {
-    return scan_collection(call, kSet);
-}
-
 // ---- Algebra. The sets are named by their keys, and a missing key is an empty set.
 
 Result<std::vector<Collection>> open_sets(Workspace& keys, wire::RespArguments names) {
@@ -268,7 +264,7 @@ constinit const Family kSetCommands = {
     {"srem", -3, kWrite | kFast, kOneKey, "set", "1.0.0",
      "Removes members of a set; returns how many existed.", srem},
     {"sscan", -3, kReadonly, kOneKey, "set", "2.8.0",
-     "Iterates over the members of a set.", sscan},
+     "Iterates over the members of a set.", scan_of<kSet>},
     {"sunion", -2, kReadonly, kManyKeys, "set", "1.0.0",
      "Returns the members that are in any of the sets.", say_combined<union_of>},
     {"sunionstore", -3, kWrite | kDenyOom, kManyKeys, "set", "1.0.0",

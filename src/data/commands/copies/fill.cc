@@ -5,7 +5,6 @@
 // The first key is the cursor. The others are those of the steps, so that they are loaded together.
 #include "commands/copies/fill.h"
 
-#include "base/fields.h"
 #include "commands/copies/pieces.h"
 #include "commands/copies/view_part.h"
 #include "commands/families.h"
@@ -17,19 +16,6 @@ namespace distkv::commands {
 
 void fields(auto& f, base::Like<FillCursor> auto& cursor) {
     f(cursor.run, cursor.position);
-}
-
-void fields(auto& f, base::Like<Fill> auto& fill) {
-    f.version(1);
-    f(fill.run, fill.from, fill.until);
-    std::uint64_t last = fill.from;
-    f.list(fill.steps, base::limits::kRespArgumentsMax, "step", [&last](auto& f, auto& step) {
-        f(step.position);
-        f.list(step.words, base::limits::kRespArgumentsMax, "word",
-               base::BytesUpTo{base::limits::kRequestBytesMax});
-        f.check(std::exchange(last, step.position) < step.position, "positions must ascend");
-    });
-    f.check(fill.run != 0 && last <= fill.until, "a fill has a run, and ends after its steps");
 }
 
 namespace {
@@ -109,14 +95,6 @@ constinit const Family kFillCommands = {
      flag::kWrite | flag::kNoScript | flag::kAnyKeys | flag::kHidden | flag::kInternal,
      KeyWords{.find = keys_counted_by_first}, "copy", "-", "Runs steps, and moves a cursor.",
      run_fill}};
-
-void Fill::encode(base::Encoder& out) const {
-    base::write_fields(out, *this);
-}
-
-Result<Fill> Fill::decode(base::Decoder& in) {
-    return base::read_fields<Fill>(in);
-}
 
 Result<std::vector<ByteView>> keys_of(const Fill::Step& step) {
     const std::vector<ByteView> words(step.words.begin(), step.words.end());

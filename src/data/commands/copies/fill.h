@@ -7,7 +7,7 @@
 // key expires between two steps that build on each other.
 #pragma once
 
-#include "base/codec.h"
+#include "base/fields.h"
 #include "model/op.h"
 
 namespace distkv::commands {
@@ -31,10 +31,20 @@ struct Fill {
     std::uint64_t from = 0;
     std::uint64_t until = 0;
     std::vector<Step> steps = {};
-
-    void encode(base::Encoder& out) const;
-    static Result<Fill> decode(base::Decoder& in);
 };
+
+void fields(auto& f, base::Like<Fill> auto& fill) {
+    f.version(1);
+    f(fill.run, fill.from, fill.until);
+    std::uint64_t last = fill.from;
+    f.list(fill.steps, base::limits::kRespArgumentsMax, "step", [&last](auto& f, auto& step) {
+        f(step.position);
+        f.list(step.words, base::limits::kRespArgumentsMax, "word",
+               base::BytesUpTo{base::limits::kRequestBytesMax});
+        f.check(std::exchange(last, step.position) < step.position, "positions must ascend");
+    });
+    f.check(fill.run != 0 && last <= fill.until, "a fill has a run, and ends after its steps");
+}
 
 // Returns the keys of a step, or kInvalid if a fill cannot run it.
 Result<std::vector<ByteView>> keys_of(const Fill::Step& step);

@@ -5,6 +5,7 @@
 #include "base/digits.h"
 #include "base/fields.h"
 #include "commands/active/counters.h"
+#include "commands/active/merge.h"
 #include "commands/collections/index.h"
 #include "commands/coordination/sagas.h"
 #include "commands/copies/fill.h"
@@ -337,12 +338,8 @@ model::Op remove_whole(ByteView key) {
 
 // A partition's name is the least number that lies in it, as in service::named_partitions().
 model::Op remove_fill_cursor(model::SlotRange slots) {
-    for (std::uint64_t number = 0;; ++number) {
-        const Bytes name = std::to_string(number);
-        if (const auto slot = model::slot_of(name); slot >= slots.from && slot < slots.until) {
-            return remove_whole(model::hidden_key(model::Hidden::kCursor, name));
-        }
-    }
+    const Bytes tag = tag_in(slots);
+    return remove_whole(model::hidden_key(model::Hidden::kCursor, tag.substr(1, tag.size() - 2)));
 }
 
 Result<void> rehearse(const Change& change, model::Mode mode) {

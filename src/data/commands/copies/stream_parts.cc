@@ -16,12 +16,6 @@ Id as_part(EntryId id) {
     return {id.ms, id.sequence};
 }
 
-Bytes with_length(ByteView name) {
-    base::Encoder out;
-    out.bytes(name);
-    return std::move(out).take();
-}
-
 }  // namespace
 
 std::string Id::text() const {

@@ -1,5 +1,4 @@
 // The commands that move whole keys of any type.
-#include "commands/keys/any_type.h"
 
 #include "commands/families.h"
 #include "commands/keys/dump.h"
@@ -163,8 +162,6 @@ Result<void> restore(Invocation& call) {
     return {};
 }
 
-constexpr KeyWords kKeysOfSort{.first = 1, .last = 1, .step = 1, .find = key_stored_by_sort};
-
 }  // namespace
 
 // clang-format off: a table is read by its columns.
@@ -173,30 +170,12 @@ constinit const Family kKeyCommands = {
      "Copies a key, with its expiry.", copy},
     {"dump", 2, kReadonly, kOneKey, "generic", "2.6.0",
      "Serializes the value of a key for RESTORE.", dump},
-    {"memory", -2, 0, kNoKeys, "server", "4.0.0",
-     "A container for memory commands.", Container{}},
-    {"memory|usage", -3, kReadonly, kKeyOfSubcommand, "server", "4.0.0",
-     "Estimates the bytes that a key takes in the store.", memory_usage},
-    {"object", -2, 0, kNoKeys, "generic", "2.2.3",
-     "A container for commands that inspect a key.", Container{}},
-    {"object|encoding", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",
-     "Returns Redis's name for the encoding of a value.", object_encoding},
-    {"object|freq", 3, kReadonly, kKeyOfSubcommand, "generic", "4.0.0",
-     "Returns how often a key was used lately, under an LFU policy.", object_freq},
-    {"object|idletime", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",
-     "Returns the seconds since a key was written.", object_idletime},
-    {"object|refcount", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",
-     "Returns 1: keys share no values.", object_refcount},
     {"rename", 3, kWrite, kTwoKeys, "generic", "1.0.0",
      "Renames a key.", rename},
     {"renamenx", 3, kWrite | kFast, kTwoKeys, "generic", "1.0.0",
      "Renames a key if the new name does not exist.", renamenx},
     {"restore", -4, kWrite | kDenyOom, kOneKey, "generic", "2.6.0",
      "Creates a key from the output of DUMP.", restore},
-    {"sort", -2, kWrite | kDenyOom | kAnyKeys, kKeysOfSort, "generic", "1.0.0",
-     "Sorts a list, set or sorted set; can store the result as a list.", sort},
-    {"sort_ro", -2, kReadonly | kAnyKeys, kOneKey, "generic", "7.0.0",
-     "The same as SORT, without STORE.", sort},
 };
 // clang-format on
 

@@ -1,8 +1,7 @@
 // OBJECT and MEMORY USAGE: how a key is stored, as far as Redis's words can say it.
 #include "commands/evaluate.h"
-#include "commands/keys/any_type.h"
+#include "commands/families.h"
 #include "commands/keys/whole_value.h"
-#include "commands/words.h"
 #include "crdt/liveness.h"
 
 namespace distkv::commands {
@@ -10,6 +9,8 @@ namespace distkv::commands {
 using crdt::Type;
 
 namespace {
+
+using namespace flag;
 
 // Returns the type of the key. If the key is missing, this also writes the reply.
 Result<Type> type_or_say_null(Invocation& call) {
@@ -78,8 +79,6 @@ Result<std::uint64_t> bytes_of(Workspace& keys, ByteView key, Type type, std::ui
     return of_cell + (sampled / samples * collection.size());
 }
 
-}  // namespace
-
 Result<void> object_encoding(Invocation& call) {
     if (const Type type = TRY(type_or_say_null(call)); type != Type::kNone) {
         call.out.bulk(TRY(encoding_of(call, type)));
@@ -125,5 +124,26 @@ Result<void> memory_usage(Invocation& call) {
     }
     return {};
 }
+
+}  // namespace
+
+// clang-format off: a table is read by its columns.
+constinit const Family kObjectCommands = {
+    {"memory", -2, 0, kNoKeys, "server", "4.0.0",
+     "A container for memory commands.", Container{}},
+    {"memory|usage", -3, kReadonly, kKeyOfSubcommand, "server", "4.0.0",
+     "Estimates the bytes that a key takes in the store.", memory_usage},
+    {"object", -2, 0, kNoKeys, "generic", "2.2.3",
+     "A container for commands that inspect a key.", Container{}},
+    {"object|encoding", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",
+     "Returns Redis's name for the encoding of a value.", object_encoding},
+    {"object|freq", 3, kReadonly, kKeyOfSubcommand, "generic", "4.0.0",
+     "Returns how often a key was used lately, under an LFU policy.", object_freq},
+    {"object|idletime", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",
+     "Returns the seconds since a key was written.", object_idletime},
+    {"object|refcount", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",
+     "Returns 1: keys share no values.", object_refcount},
+};
+// clang-format on
 
 }  // namespace distkv::commands

@@ -1,11 +1,9 @@
 // SORT and SORT_RO.
 #include <cmath>
 
-#include "commands/keys/any_type.h"
+#include "commands/families.h"
 #include "commands/keys/whole_value.h"
-#include "commands/replies.h"
 #include "commands/step.h"
-#include "commands/words.h"
 
 namespace distkv::commands {
 
@@ -14,6 +12,8 @@ using model::MaybeBytes;
 using wire::RespArguments;
 
 namespace {
+
+using namespace flag;
 
 // ---- The words
 
@@ -194,8 +194,6 @@ Result<std::vector<Bytes>> sorted_elements(Invocation& call, SortOptions options
     return elements;
 }
 
-}  // namespace
-
 RespArguments key_stored_by_sort(RespArguments words) {
     const Result<SortOptions> options = sort_options_in(words);
     return options ? options->store : RespArguments();
@@ -222,5 +220,18 @@ Result<void> sort(Invocation& call) {
     }
     return store_result(call, options.store.front(), list, 'l', "sortstore");
 }
+
+constexpr KeyWords kKeysOfSort{.first = 1, .last = 1, .step = 1, .find = key_stored_by_sort};
+
+}  // namespace
+
+// clang-format off: a table is read by its columns.
+constinit const Family kSortCommands = {
+    {"sort", -2, kWrite | kDenyOom | kAnyKeys, kKeysOfSort, "generic", "1.0.0",
+     "Sorts a list, set or sorted set; can store the result as a list.", sort},
+    {"sort_ro", -2, kReadonly | kAnyKeys, kOneKey, "generic", "7.0.0",
+     "The same as SORT, without STORE.", sort},
+};
+// clang-format on
 
 }  // namespace distkv::commands

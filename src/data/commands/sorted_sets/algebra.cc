@@ -56,16 +56,6 @@ struct AlgebraQuery {
 
 // ---- Words
 
-Result<Aggregate> aggregate_in(ByteView word) {
-    if (says(word, "SUM")) {
-        return Aggregate::kSum;
-    }
-    if (says(word, "MIN") || says(word, "MAX")) {
-        return says(word, "MIN") ? Aggregate::kMin : Aggregate::kMax;
-    }
-    return refuse(kSyntaxError);
-}
-
 Result<void> read_algebra_options(RespArguments words, AlgebraQuery& query) {
     const bool counts = query.outcome == Outcome::kCount;
     const bool combines = query.operation != Operation::kDifference && !counts;
@@ -76,7 +66,7 @@ Result<void> read_algebra_options(RespArguments words, AlgebraQuery& query) {
                 input.weight = TRY(double_in(words[++i], "ERR weight value is not a float"));
             }
         } else if (combines && says(words[i], "AGGREGATE") && left > 0) {
-            query.aggregate = TRY(aggregate_in(words[++i]));
+            query.aggregate = TRY(choice_in<Aggregate>(words[++i], {"SUM", "MIN", "MAX"}));
         } else if (query.outcome == Outcome::kMembers && says(words[i], "WITHSCORES")) {
             query.with_scores = true;
         } else if (counts && says(words[i], "LIMIT") && left > 0) {

@@ -141,7 +141,7 @@ Result<void> zmpop(Invocation& call) {
     return {};
 }
 
-// ---- Picking and scanning
+// ---- Picking
 
 Result<void> zrandmember(Invocation& call) {
     if (call.words.size() == 2) {
@@ -168,10 +168,6 @@ Result<void> zrandmember(Invocation& call) {
     }
     say_members(call.out, members, with_scores ? Scores::kPairsInResp3 : Scores::kNone);
     return {};
-}
-
-Result<void> zscan(Invocation& call) {
-    return scan_collection(call, kSortedSet.type);
 }
 
 }  // namespace
@@ -207,7 +203,7 @@ constinit const Family kSortedSetCommands = {
     {"zrevrank", -3, kReadonly | kFast, kOneKey, "sorted-set", "2.0.0",
      "Returns the rank of a member, from the highest.", zrank<End::kLast>},
     {"zscan", -3, kReadonly, kOneKey, "sorted-set", "2.8.0",
-     "Iterates over the members of a sorted set.", zscan},
+     "Iterates over the members of a sorted set.", scan_of<kSortedSet.type>},
     {"zscore", 3, kReadonly | kFast, kOneKey, "sorted-set", "1.2.0",
      "Returns the score of a member.", zscore},
 };

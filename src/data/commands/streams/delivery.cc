@@ -140,7 +140,7 @@ Result<void> sum_up_pending(Invocation& call) {
     OpenGroup open = TRY(open_group(call.keys, call.words[1], call.words[2]));
     const Ranks all = TRY(open.group.pending());
     call.out.array(4);
-    call.out.integer(static_cast<std::int64_t>(all.count));
+    say_value(call.out, all.count);
     if (all.count == 0) {
         call.out.null();
         call.out.null();

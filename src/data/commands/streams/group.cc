@@ -78,16 +78,18 @@ std::optional<std::uint64_t> StreamHistory::lag_of(const GroupFacts& group) cons
 
 StreamGroup::StreamGroup(XStream stream, ByteView name) : stream_(stream), name_(name) {}
 
-Bytes StreamGroup::prefix(char kind) const {
+Bytes with_length(ByteView name) {
     base::Encoder out;
-    out.bytes(name_);
-    return kind + std::move(out).take();
+    out.bytes(name);
+    return std::move(out).take();
+}
+
+Bytes StreamGroup::prefix(char kind) const {
+    return kind + with_length(name_);
 }
 
 Bytes StreamGroup::prefix_of_owner(ByteView consumer) const {
-    base::Encoder out;
-    out.bytes(consumer);
-    return prefix(kOwned).append(out.view());
+    return prefix(kOwned) + with_length(consumer);
 }
 
 Result<Ranks> StreamGroup::all_in(XStream& stream) {

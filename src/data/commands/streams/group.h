@@ -42,6 +42,9 @@ struct PendingEntry {
 std::uint64_t delivery_ms(const Workspace& keys);
 // Returns 0 if that moment is still to come.
 std::int64_t idle_ms(const Workspace& keys, std::uint64_t since_ms);
+// Returns the name of a group or a consumer as the elements above have it, behind its length.
+Bytes with_length(ByteView name);
+
 // Checks the name of a group or a consumer that may be created.
 Result<void> check_name(ByteView name);
 

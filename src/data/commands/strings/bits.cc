@@ -1,6 +1,5 @@
 // The commands on the bits of strings. A write sets the whole string, as SETRANGE does.
-
-#include "commands/strings/bits.h"
+// Bit 0 is the highest bit of the first byte, and bits past the end are 0.
 
 #include <bit>
 
@@ -10,7 +9,30 @@
 
 namespace distkv::commands {
 
+namespace {
+
 using namespace flag;
+
+// Redis takes offsets up to its own limit for strings. Only writes are held to our limit.
+constexpr std::int64_t kBitOffsetMax = (std::int64_t{1} << 32) - 1;
+constexpr ByteView kBadBitOffset = "ERR bit offset is not an integer or out of range";
+
+// The string of a command's first key, while it is read and changed.
+class Bits {
+public:
+    static Result<Bits> open(Invocation& call);
+
+    [[nodiscard]] bool get(std::uint64_t offset) const;
+    // Makes the string long enough for that bit. Returns kInvalid if no string may be so long.
+    Result<void> reach(std::uint64_t offset);
+    void set(std::uint64_t offset, bool bit);  // Call reach() first.
+    // Writes the string if it has changed. The key keeps its expiry.
+    Result<void> store(Invocation& call) &&;
+
+private:
+    Bytes bytes_;
+    bool changed_ = false;
+};
 
 Result<Bits> Bits::open(Invocation& call) {
     Bits bits;
@@ -49,8 +71,6 @@ Result<void> Bits::store(Invocation& call) && {
     }
     return {};
 }
-
-namespace {
 
 // ---- Single bits
 
@@ -224,32 +244,7 @@ Result<void> bitop(Invocation& call) {
     return store_result(call, call.words[2], result, '$', "set");
 }
 
-}  // namespace
-
-// clang-format off: a table is read by its columns.
-constinit const Family kBitCommands = {
-    {"bitcount", -2, kReadonly, kOneKey, "bitmap", "2.6.0",
-     "Counts the bits of a string that are set.", bitcount},
-    {"bitfield", -2, kWrite | kDenyOom, kOneKey, "bitmap", "3.2.0",
-     "Reads, sets and adds to integers of any width in a string.", bitfield},
-    {"bitfield_ro", -2, kReadonly | kFast, kOneKey, "bitmap", "6.0.0",
-     "The same as BITFIELD, with GET only.", bitfield},
-    {"bitop", -4, kWrite | kDenyOom, {.first = 2, .last = -1, .step = 1}, "bitmap", "2.6.0",
-     "Stores the AND, OR, XOR or NOT of strings.", bitop},
-    {"bitpos", -3, kReadonly, kOneKey, "bitmap", "2.8.7",
-     "Finds the first set or clear bit of a string.", bitpos},
-    {"getbit", 3, kReadonly | kFast, kOneKey, "bitmap", "2.2.0",
-     "Returns one bit of a string.", getbit},
-    {"lcs", -3, kReadonly, kTwoKeys, "string", "7.0.0",
-     "Finds the longest common subsequence of two strings.", lcs},
-    {"setbit", 4, kWrite | kDenyOom, kOneKey, "bitmap", "2.2.0",
-     "Sets one bit of a string; returns the previous bit.", setbit},
-};
-// clang-format on
-
-// BITFIELD and BITFIELD_RO: integers of 1 to 64 bits, anywhere in a string.
-
-namespace {
+// ---- BITFIELD and BITFIELD_RO: integers of 1 to 64 bits, anywhere in a string.
 
 __extension__ using Wide = __int128;  // Holds the sum of any two fields.
 
@@ -296,25 +291,13 @@ Result<Field> parse_field(ByteView type, ByteView place) {
     return Field{is_signed, static_cast<std::uint64_t>(width), static_cast<std::uint64_t>(offset)};
 }
 
-Result<Overflow> overflow_in(ByteView word) {
-    if (says(word, "WRAP")) {
-        return Overflow::kWrap;
-    }
-    if (says(word, "SAT")) {
-        return Overflow::kSaturate;
-    }
-    if (says(word, "FAIL")) {
-        return Overflow::kFail;
-    }
-    return refuse("ERR Invalid OVERFLOW type specified");
-}
-
 Result<std::vector<FieldOperation>> operations_in(wire::RespArguments words) {
     std::vector<FieldOperation> operations;
     Overflow overflow = Overflow::kWrap;
     while (!words.empty()) {
         if (says(words[0], "OVERFLOW") && words.size() >= 2) {
-            overflow = TRY(overflow_in(words[1]));
+            overflow = TRY(choice_in<Overflow>(words[1], {"WRAP", "SAT", "FAIL"},
+                                               "ERR Invalid OVERFLOW type specified"));
             words = words.subspan(2);
         } else if (says(words[0], "GET") && words.size() >= 3) {
             operations.push_back({.field = TRY(parse_field(words[1], words[2]))});
@@ -374,8 +357,6 @@ std::optional<Wide> carry_out(const FieldOperation& operation, Bits& bits) {
     return after && operation.verb == Verb::kSet ? before : after;
 }
 
-}  // namespace
-
 Result<void> bitfield(Invocation& call) {
     const std::vector<FieldOperation> operations = TRY(operations_in(call.words.subspan(2)));
     const auto writes = [](const FieldOperation& each) { return each.verb != Verb::kGet; };
@@ -396,5 +377,26 @@ Result<void> bitfield(Invocation& call) {
     }
     return std::move(bits).store(call);
 }
+
+}  // namespace
+
+// clang-format off: a table is read by its columns.
+constinit const Family kBitCommands = {
+    {"bitcount", -2, kReadonly, kOneKey, "bitmap", "2.6.0",
+     "Counts the bits of a string that are set.", bitcount},
+    {"bitfield", -2, kWrite | kDenyOom, kOneKey, "bitmap", "3.2.0",
+     "Reads, sets and adds to integers of any width in a string.", bitfield},
+    {"bitfield_ro", -2, kReadonly | kFast, kOneKey, "bitmap", "6.0.0",
+     "The same as BITFIELD, with GET only.", bitfield},
+    {"bitop", -4, kWrite | kDenyOom, {.first = 2, .last = -1, .step = 1}, "bitmap", "2.6.0",
+     "Stores the AND, OR, XOR or NOT of strings.", bitop},
+    {"bitpos", -3, kReadonly, kOneKey, "bitmap", "2.8.7",
+     "Finds the first set or clear bit of a string.", bitpos},
+    {"getbit", 3, kReadonly | kFast, kOneKey, "bitmap", "2.2.0",
+     "Returns one bit of a string.", getbit},
+    {"setbit", 4, kWrite | kDenyOom, kOneKey, "bitmap", "2.2.0",
+     "Sets one bit of a string; returns the previous bit.", setbit},
+};
+// clang-format on
 
 }  // namespace distkv::commands

@@ -1,8 +1,6 @@
 // LCS: the longest common subsequence of two strings.
+#include "commands/families.h"
 #include "commands/keys/whole_value.h"
-#include "commands/replies.h"
-#include "commands/strings/bits.h"
-#include "commands/words.h"
 
 namespace distkv::commands {
 
@@ -113,8 +111,6 @@ Result<Bytes> text_of(Workspace& keys, ByteView key) {
     return TRY(string_of(keys, key)).value_or("");
 }
 
-}  // namespace
-
 Result<void> lcs(Invocation& call) {
     const Bytes one = TRY(text_of(call.keys, call.words[1]));
     const Bytes other = TRY(text_of(call.keys, call.words[2]));
@@ -135,5 +131,11 @@ Result<void> lcs(Invocation& call) {
     }
     return {};
 }
+
+}  // namespace
+
+constinit const Family kLcsCommands = {{"lcs", -3, flag::kReadonly, kTwoKeys, "string", "7.0.0",
+                                        "Finds the longest common subsequence of two strings.",
+                                        lcs}};
 
 }  // namespace distkv::commands

@@ -36,15 +36,11 @@ Task<bool> fails_to_log_in(Turn& turn, Credentials given) {
 }
 
 // A name appears in lists with one line per connection, so it must be one printable word.
-bool is_name(ByteView name) {
-    return std::ranges::all_of(name, [](char each) { return each >= '!' && each <= '~'; });
-}
-
 Result<void> check_name(ByteView name, ByteView what) {
     if (name.size() > base::limits::kErrorTextBytesMax) {
         return refuse("ERR " + std::string(what) + " is too long");
     }
-    if (!is_name(name)) {
+    if (std::ranges::any_of(name, [](char each) { return each < '!' || each > '~'; })) {
         return refuse("ERR {} cannot contain spaces, newlines or special characters.", what);
     }
     return {};

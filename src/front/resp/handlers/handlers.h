@@ -178,7 +178,7 @@ Task<void> info(Turn& turn);
 // For EXEC. `counted` is what the partition has answered to the same words.
 Task<void> info_in_transaction(Turn& turn, const model::OpReply& counted);
 
-// ids.cc
+// ../sequences.cc
 Task<void> id(Turn& turn);
 Task<void> sequence(Turn& turn);
 

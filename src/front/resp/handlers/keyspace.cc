@@ -181,8 +181,7 @@ Task<Result<void>> keys(Turn& turn) {
     };
     note_seen(turn, CO_TRY(co_await turn.service.cluster().scans().walk_keys(context, take)));
     std::ranges::sort(found);
-    const auto twice = std::ranges::unique(found);
-    found.erase(twice.begin(), twice.end());
+    found.erase(std::ranges::unique(found).begin(), found.end());
     say_value(turn.out, found);
     co_return Result<void>();
 }

@@ -66,8 +66,7 @@ void time(Turn& turn) {
 
 void role(Turn& turn) {
     turn.out.array(3);
-    turn.out.bulk("master");
-    turn.out.integer(0);
+    say_values(turn.out, "master", 0);
     turn.out.array(0);
 }
 
