@@ -36,22 +36,21 @@ std::string in_quotes(std::string_view text) {
 }
 
 Result<std::uint64_t> parse_whole(std::string_view text, WholeRange range) {
-    const std::string right =
-        range.max == UINT64_MAX ? "" : "; use " + grouped(range.min) + " to " + grouped(range.max);
+    const bool is_unbounded = range.max == UINT64_MAX;
+    const std::string hint =
+        is_unbounded ? "" : "; use " + grouped(range.min) + " to " + grouped(range.max);
     std::uint64_t number = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
     if (error == std::errc::result_out_of_range) {
-        return fail(Errc::kInvalid, in_quotes(text) + " is too large" +
-                                        (range.max == UINT64_MAX ? "; the maximum is 2^64-1" : "") +
-                                        right);
+        return fail(Errc::kInvalid, "{} is too large{}", in_quotes(text),
+                    is_unbounded ? "; the maximum is 2^64-1" : hint);
     }
     if (error != std::errc() || end != text.data() + text.size()) {
-        return fail(Errc::kInvalid, in_quotes(text) + " is not a whole number" +
-                                        (range.max == UINT64_MAX ? "; use one like 7" : "") +
-                                        right);
+        return fail(Errc::kInvalid, "{} is not a whole number{}", in_quotes(text),
+                    is_unbounded ? "; use one like 7" : hint);
     }
     if (number < range.min || number > range.max) {
-        return fail(Errc::kInvalid, in_quotes(text) + " is out of range" + right);
+        return fail(Errc::kInvalid, in_quotes(text) + " is out of range" + hint);
     }
     return number;
 }
@@ -60,18 +59,16 @@ Result<double> parse_decimal(std::string_view text, DecimalRange range) {
     const double number = base::to_number<double>(text).value_or(NAN);
     // Written so that a NaN is refused too.
     if (!(number >= range.min && number <= range.max)) {
-        return fail(Errc::kInvalid, in_quotes(text) + " is not a number from " +
-                                        fixed_decimals(range.min, 0) + " to " +
-                                        fixed_decimals(range.max, 0) + "; use one like 2.5");
+        return fail(Errc::kInvalid, "{} is not a number from {:.0f} to {:.0f}; use one like 2.5",
+                    in_quotes(text), range.min, range.max);
     }
     return number;
 }
 
 Result<Duration> parse_span(std::string_view text, SpanRange range) {
     const auto wrong = [&](std::string_view what) {
-        return fail(Errc::kInvalid, in_quotes(text) + std::string(what) + "; use " +
-                                        exact_text(range.min) + " to " + exact_text(range.max) +
-                                        " (units: ms, s, m, h)");
+        return fail(Errc::kInvalid, "{}{}; use {} to {} (units: ms, s, m, h)", in_quotes(text),
+                    what, exact_text(range.min), exact_text(range.max));
     };
     if (text.empty() || text.size() > kSpanBytesMax) {
         return wrong(" is not a duration");
@@ -100,19 +97,14 @@ Result<Duration> parse_span(std::string_view text, SpanRange range) {
 }
 
 std::string exact_text(Duration span) {
-    struct Unit {
-        std::string_view name;
-        std::int64_t nanos;
-    };
-    constexpr std::array kUnits{
-        Unit{"h", 3'600'000'000'000}, Unit{"m", 60'000'000'000}, Unit{"s", 1'000'000'000},
-        Unit{"ms", 1'000'000},        Unit{"us", 1'000},         Unit{"ns", 1}};
+    constexpr std::pair<const char*, Duration> kUnits[] = {{"h", 1h},   {"m", 1min}, {"s", 1s},
+                                                           {"ms", 1ms}, {"us", 1us}, {"ns", 1ns}};
     if (span == Duration::zero()) {
         return "0s";
     }
-    const auto unit = std::ranges::find_if(
-        kUnits, [&](const Unit& candidate) { return span.count() % candidate.nanos == 0; });
-    return std::to_string(span.count() / unit->nanos).append(unit->name);
+    const auto* const unit = std::ranges::find_if(
+        kUnits, [span](const auto& each) { return span % each.second == 0ns; });
+    return fmt::format("{}{}", span / unit->second, unit->first);
 }
 
 Result<std::vector<std::string>> parse_endpoints(const std::string& text) {

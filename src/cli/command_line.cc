@@ -36,8 +36,7 @@ void add_budget_verb(Verb physics) {
     physics
         .add("budget", "Check the timeouts of a tree of services", help::kBudget,
              help::kBudgetExamples)
-        .option({"file", "FILE"}, into.file, "A tree of services, in TOML")
-        .required()
+        .required({"file", "FILE"}, into.file, "A tree of services, in TOML")
         .json()
         .runs(run_budget, into);
 }
@@ -47,10 +46,8 @@ void add_cone_verb(Verb physics) {
     physics
         .add("cone", "Check whether one event can have caused another", help::kCone,
              help::kConeExamples)
-        .option({"a", "PLACE@TIME"}, into.a, "An event")
-        .required()
-        .option({"b", "PLACE@TIME"}, into.b, "Another")
-        .required()
+        .required({"a", "PLACE@TIME"}, into.a, "An event")
+        .required({"b", "PLACE@TIME"}, into.b, "Another")
         .json()
         .runs(run_cone, into);
 }
@@ -94,8 +91,7 @@ void add_log_verbs(Verb program) {
     const auto add = [&](const std::string& name, std::string_view one_line, std::string_view text,
                          std::string_view examples, auto run) {
         return log.add(name, one_line, text, examples)
-            .option({"directory", "DIR"}, into.directory, "The data directory of a node")
-            .required()
+            .required({"directory", "DIR"}, into.directory, "The data directory of a node")
             .json("Print lines of JSON")
             .runs(run, into);
     };
@@ -113,8 +109,7 @@ void add_store_verbs(Verb program) {
     const auto add = [&](const std::string& name, std::string_view one_line, std::string_view text,
                          auto run) {
         store.add(name, one_line, text, "Try:\n  distkv store " + name + " /var/lib/distkv/store")
-            .option({"directory", "DIR"}, into.directory, "The directory of the store")
-            .required()
+            .required({"directory", "DIR"}, into.directory, "The directory of the store")
             .json()
             .runs(run, into);
     };
@@ -128,9 +123,8 @@ void add_raft_verbs(Verb program) {
     Verb raft =
         program.add("raft", "Experiment with one Raft group", help::kRaft, help::kRaftExamples);
     raft.add("replay", "Run a script against a Raft group", help::kReplay, help::kReplayExamples)
-        .option({"file", "FILE"}, into.file,
-                "Lines of the language below; - reads them as you type")
-        .required()
+        .required({"file", "FILE"}, into.file,
+                  "Lines of the language below; - reads them as you type")
         .flag(
             "--trace", into.trace,
             "Print what happened (messages, elections, entries) instead of the state of each core")
@@ -265,7 +259,8 @@ std::string CommandLine::unexpected(const CLI::App& app, const std::string& word
            (near.empty() ? path_of(app) + " --help shows the usage" : near);
 }
 
-// Our own checks say what is expected; the parser's do not.
+// Rewrites an error of the parser so that it says what is expected. The errors of our own checks do
+// so already, and are known by their semicolon.
 std::string CommandLine::in_our_words(const std::string& what) const {
     if (what.find(';') != std::string::npos) {
         return what;
@@ -339,7 +334,8 @@ Result<Exit> CommandLine::dispatch(const Output& output) {
                                            : program_.print_help(output);
 }
 
-// Fails if the answer could not be written whole: half an answer must not look like success.
+// Flushes the output, and turns a good exit code into a bad one if that fails. A script must not
+// take half an answer for a whole one.
 Exit written(Exit verdict, const Output& output) {
     if (output.out.flush()) {
         return verdict;

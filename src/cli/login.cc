@@ -84,7 +84,8 @@ Result<std::optional<os::TlsOptions>> given_tls(const ServerUrl& url, const Logi
         }
         return std::nullopt;
     }
-    // Who has named an authority does not want the password to travel in the clear.
+    // Without a scheme, naming an authority or a certificate turns TLS on. A user who has done that
+    // does not expect the password to travel in the clear.
     const bool is_wanted = !url.scheme.empty() || !tls.ca_file.empty() || !options.cert.empty();
     return is_wanted ? std::optional(tls) : std::nullopt;
 }
@@ -206,7 +207,8 @@ Result<Login> settle_login(const ServerUrl& url, const LoginOptions& options,
     const std::string user =
         or_variable(options.user.empty() ? url.user : options.user, "DISTKV_USER");
     login.user = user.empty() ? login.user : user;
-    // Without credentials an open server would take the named user for `default`.
+    // A named user without a password still logs in, with an empty one. If no credentials were
+    // sent, an open server would serve the request as `default` instead of refusing it.
     if (login.user != "default" && !login.password && options.cert.empty() &&
         !login.ask_for_password(output)) {
         login.password = "";

@@ -80,12 +80,17 @@ public:
     Verb& taken(const OptionName& name, const std::string& help,
                 std::function<Result<void>(const std::string&)> take);
 
-    // `--json=3` is a mistake.
+    // A flag takes no value, so `--json=3` is refused.
     Verb& flag(const std::string& name, bool& into, const std::string& help);
     // Verbs read this flag from Output::json.
     Verb& json(const std::string& help = "Print one line of JSON");
 
-    // These concern the last option.
+    // Adds an option that must be given.
+    Verb& required(const OptionName& name, auto& into, const std::string& help) {
+        return option(name, into, help).required();
+    }
+
+    // These change the option that was added last.
     Verb& required();
     Verb& one_at_a_time();  // Each value of a list follows the option's name.
     Verb& under(const std::string& heading);

@@ -4,7 +4,6 @@
 #include <ostream>
 
 #include "cli/text/format.h"
-#include "wire/json.h"
 
 namespace distkv::cli {
 
@@ -15,6 +14,10 @@ std::string Output::paint(std::string_view text, Tone tone) const {
         return std::string(text);
     }
     return std::string(kEscapes[std::to_underlying(tone)]).append(text).append("\x1b[0m");
+}
+
+void Output::print_json(const wire::Json& answer) const {
+    out << answer.line() << '\n';
 }
 
 bool person_agrees(const Output& output) {
@@ -28,7 +31,7 @@ bool person_agrees(const Output& output) {
 
 Exit complain(const Output& output, Exit code, std::string_view what) {
     if (output.json) {
-        output.out << wire::Json(wire::Json::Object{{"error", what}}).line() << '\n';
+        output.print_json(wire::Json::Object{{"error", what}});
         return code;
     }
     output.err << "distkv: " << printable(what) << '\n';

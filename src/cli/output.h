@@ -4,7 +4,7 @@
 
 #include <iosfwd>
 
-#include "base/prelude.h"
+#include "wire/json.h"
 
 namespace distkv::cli {
 
@@ -21,6 +21,7 @@ struct Output {
 
     // Returns the text in that tone, if `out` has colours.
     [[nodiscard]] std::string paint(std::string_view text, Tone tone) const;
+    void print_json(const wire::Json& answer) const;  // As one line, where results go.
 };
 
 // Asks "Continue?" if a person is there. Returns whether the answer is yes.

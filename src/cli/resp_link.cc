@@ -24,7 +24,8 @@ Task<Result<RespLink>> RespLink::open(World& world, std::string address, Login& 
     const auto unreachable = [&](const Error& error) {
         return fail(Errc::kRetry, login.unreachable(address + ": " + error.detail));
     };
-    // Each round has a new connection: a server does not wait long for a stranger to type.
+    // After asking for the password, this connects anew. A server soon closes a connection that has
+    // not logged in, and a person may type for longer than that.
     for (;;) {
         auto stream =
             co_await world::with_deadline(world.scheduler(), world.mono_now() + kLinkAnswersWithin,
@@ -54,7 +55,8 @@ Task<Result<RespLink>> RespLink::open(World& world, std::string address, Login& 
     }
 }
 
-// AUTH goes alone: a server that does not know HELLO would repeat its words in the error.
+// The password is sent with AUTH, not as a part of HELLO. A server that does not know HELLO would
+// repeat its arguments, and so the password, in its error.
 Task<Result<RespValue>> RespLink::greet(const Login& login) {
     if (login.password) {
         const RespValue reply = CO_TRY(co_await ask({"AUTH", login.user, *login.password}));
@@ -89,9 +91,8 @@ Task<Result<std::optional<RespValue>>> RespLink::next(Duration patience) {
         auto reply = decoder_.next();
         if (!reply) {
             co_return fail(Errc::kCorrupt,
-                           "the reply is too large, or this is no port for Redis "
-                           "clients (" +
-                               reply.error().detail + ")");
+                           "the reply is too large, or this is no port for Redis clients ({})",
+                           reply.error().detail);
         }
         if (*reply) {
             co_return reply;

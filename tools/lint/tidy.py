@@ -78,7 +78,7 @@ VOCABULARY = {"base", "time", "model", "world", "wire"}
 EXEMPT = {
     ("base/mutant.cc", "static"): "a planted bug must reach pure functions, in its own build only",
     ("cli/scenario/host.h", "std::mutex"): "every node of a dev planet shows the one time line",
-    ("cli/server/self_report.cc", "std::mutex"): "the threads of the store write to the log too",
+    ("cli/server/self_report.h", "std::mutex"): "the threads of the store write to the log too",
     ("cli/text/progress.cc", "steady_clock::now"): "tells people how long a run took, outside of it",
 }
 # A planted bug may do what is banned. Only the preset `planted` contains it.

@@ -15,8 +15,7 @@ Task<Result<admin::HttpCallResult>> call_as(World& world, const Login& login,
         question.fields.push_back(
             {"Authorization", "Basic " + wire::to_base64(login.user + ":" + *login.password)});
     }
-    auto said = co_await admin::http_call(world, std::move(question),
-                                          time::Budget::starting(world.mono_now(), kAnswersWithin));
+    auto said = co_await admin::http_call(world, std::move(question), world.budget(kAnswersWithin));
     if (!said && (said.error().code != Errc::kInvalid || login.tls)) {
         said.error().detail = login.unreachable(said.error().detail);
     }
@@ -35,7 +34,8 @@ Result<ServerUrl> http_url(const std::string& at) {
     return url;
 }
 
-// All connections of a process trust the same authorities.
+// A process has one set of trusted authorities for all its connections. So a verb that also calls a
+// second server with TLS, as `distkv import` does, cannot have a separate file for that one.
 Result<std::unique_ptr<os::Node>> node_for(const Login& login, const LoginOptions& options) {
     const auto& other = options.other_tls;
     if (login.tls && other && !other->ca_file.empty() && other->ca_file != login.tls->ca_file) {

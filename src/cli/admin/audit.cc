@@ -38,16 +38,8 @@ void print_notes(const std::vector<std::string>& notes, const Output& output) {
 }
 
 void print_trace(const audit::Trace& trace, const Output& output) {
-    Table table({{"#", Align::kRight},
-                 {"time"},
-                 {"home"},
-                 {"client"},
-                 {"from"},
-                 {"key"},
-                 {"event"},
-                 {"value"},
-                 {"after"},
-                 {""}});
+    Table table(
+        {right("#"), "time", "home", "client", "from", "key", "event", "value", "after", ""});
     for (const audit::TracedWrite& one : trace.writes) {
         const std::string causes = shown(one.causes) + (!one.other_cause     ? ""
                                                         : one.causes.empty() ? "other"
@@ -183,8 +175,7 @@ void add_trace_verb(AdminVerbs& verbs) {
   distkv trace stock:tea --keyspace shop --cone 2,3)");
     audit::TraceKeys& asked = options.asked;
     verbs.add("trace", "Tell who wrote a key, where, and after what", options, show_trace)
-        .option({"keys", "KEY"}, asked.keys, "Up to 16 keys")
-        .required()
+        .required({"keys", "KEY"}, asked.keys, "Up to 16 keys")
         .option({"--keyspace", "NAME"}, options.keyspace, kKeyspaceHelp)
         .option({"--since", "MOMENT"}, asked.since, "Only writes after it (default: -1h)")
         .option({"--limit", "N"}, asked.limit, "Show the latest N writes (default: 50)")
@@ -206,18 +197,14 @@ void add_audit_verbs(AdminVerbs& verbs) {
     verbs
         .add("anchor", "Have the nodes sign up to now, and keep that in a file", options,
              write_anchor)
-        .option({"keyspace", "KEYSPACE"}, options.keyspace, "It needs audit=on")
-        .required()
-        .option({"file", "FILE"}, options.file, "A new file")
-        .required()
+        .required({"keyspace", "KEYSPACE"}, options.keyspace, "It needs audit=on")
+        .required({"file", "FILE"}, options.file, "A new file")
         .help("`distkv backup run` keeps one too.", {"shop monday.anchor"});
     verbs
         .add("verify", "Look for tampering, effects before causes, and overselling", options,
              verify_journal)
-        .option({"keyspace", "KEYSPACE"}, options.keyspace, "The keyspace of the anchor")
-        .required()
-        .option({"--anchor", "FILE"}, options.file, "From `audit anchor`, or from a backup")
-        .required()
+        .required({"keyspace", "KEYSPACE"}, options.keyspace, "The keyspace of the anchor")
+        .required({"--anchor", "FILE"}, options.file, "From `audit anchor`, or from a backup")
         .option({"--never-below", "N"}, options.never_below, "Report each number below this")
         .option({"--match", "PATTERN"}, options.match, "The keys that the bound is for")
         .help("It reads the journal of every replica. The exit code is 0 only if all is intact.",

@@ -61,7 +61,7 @@ Result<Archive> archive_at(const BackupOptions& options, std::ostream& err) {
     return archive;
 }
 
-// Returns the oldest moment that is kept.
+// Returns the oldest moment that must stay restorable under --keep.
 Result<WallTime> oldest_kept(const BackupOptions& options, WallTime now) {
     const std::uint64_t keep_ms = TRY(admin::parse_history(options.keep.value_or("forever")));
     const auto since_1970 = now.time_since_epoch() / std::chrono::milliseconds(1);
@@ -113,8 +113,8 @@ public:
     BackupReporter(const BackupReporter&) = delete;
     BackupReporter& operator=(const BackupReporter&) = delete;
 
-    // Prints the result: the text, or with --json the answer. If the work `lacks` something, it
-    // fails, and the error is the only JSON.
+    // Prints the result: the text, or with --json the answer. If `lacks` says that a part of the
+    // work is missing, the verb fails with that, and the error is the only JSON that it prints.
     Result<void> end(const Json& answer, const std::string& text, const Output& output,
                      const std::string& lacks = {}) {
         bar_.reset();
@@ -188,7 +188,7 @@ Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& op
 Task<Result<void>> backup_list(const AdminClient& /*client*/, const BackupOptions& options,
                                const Output& output) {
     const Archive archive = CO_TRY(archive_at(options, output.err));
-    Table table({{"keyspace"}, {"from"}, {"until"}, {"size", Align::kRight}, {"restores"}});
+    Table table({"keyspace", "from", "until", right("size"), "restores"});
     Json::Array items;
     const auto folders = CO_TRY(backup::folders_of(archive, options.keyspace.value_or("")));
     for (const auto& folder : folders) {
@@ -294,8 +294,7 @@ Task<Result<void>> move_events(const AdminClient& client, const BackupOptions& o
 
 Verb with_place(Verb verb, BackupOptions& options, const char* name = "place",
                 const char* of_keyspace = "Only this one and its children (default: all)") {
-    return verb.option({name, "PLACE"}, options.place, "A directory, or s3://BUCKET/PREFIX")
-        .required()
+    return verb.required({name, "PLACE"}, options.place, "A directory, or s3://BUCKET/PREFIX")
         .option({"--keyspace", "NAME"}, options.keyspace, of_keyspace)
         .option({"--key-file", "FILE"}, options.key_file,
                 "The key that encrypts it, from `openssl rand -hex 32`")
@@ -345,8 +344,7 @@ void add_backup_verbs(AdminVerbs& verbs) {
               {"/srv/backups", "/srv/backups --deep"});
     with_place(verbs.add("prune", "Remove old backups", options, backup_prune).calls_no_node(),
                options)
-        .option(keep, options.keep, "Keep what a moment of this age needs, like 30d")
-        .required()
+        .required(keep, options.keep, "Keep what a moment of this age needs, like 30d")
         .help("The newest backup of a keyspace always stays.", {"/srv/backups --keep 30d"});
 }
 
@@ -357,7 +355,7 @@ void add_stream_archive_verbs(AdminVerbs& verbs) {
                               [&options, recalls](const AdminClient& client, const Output& output) {
                                   return move_events(client, options, output, recalls);
                               });
-        verb.option({"key", "KEY"}, options.stream, "The key of the stream").required();
+        verb.required({"key", "KEY"}, options.stream, "The key of the stream");
         return with_place(verb, options, "--backup", kKeyspaceHelp);
     };
     add("archive", "Move old events to the place of the backups", false)

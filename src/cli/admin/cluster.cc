@@ -30,7 +30,8 @@ struct ClusterOptions {
     std::optional<std::uint64_t> uses;
 };
 
-// A node that others still hear is not gone; only a link is.
+// A node that the answering node cannot hear, but others can, is alive behind a broken link. It is
+// shown as cut off, so that the operator does not take it for dead.
 Cell state_cell(const NodeInfo& node) {
     if (node.disk_hangs) {
         return {"disk hangs", Tone::kBad};
@@ -58,20 +59,9 @@ Cell disk_cell(const admin::DiskInfo& disk) {
 }
 
 void print_nodes(const ClusterInfo& status, const Output& output) {
-    Table table({{"node", Align::kRight},
-                 {"state"},
-                 {"region"},
-                 {"replicas", Align::kRight},
-                 {"coming", Align::kRight},
-                 {"leaving", Align::kRight},
-                 {"leads", Align::kRight},
-                 {"last heard"},
-                 {"disk"},
-                 {"Redis clients"},
-                 {"HTTP"},
-                 {"rack"},
-                 {"metadata"},
-                 {"clock"}});
+    Table table({right("node"), "state", "region", right("replicas"), right("coming"),
+                 right("leaving"), right("leads"), "last heard", "disk", "Redis clients", "HTTP",
+                 "rack", "metadata", "clock"});
     for (const NodeInfo& node : status.nodes) {
         table.row({shown(node.node), state_cell(node), shown(node.region),
                    node.weight == 0 ? "no data" : shown(node.replicas), shown(node.coming),
@@ -84,15 +74,9 @@ void print_nodes(const ClusterInfo& status, const Output& output) {
 }
 
 void print_keyspace_health(const ClusterInfo& status, const Output& output) {
-    Table table({{"keyspace"},
-                 {"regions"},
-                 {"partitions", Align::kRight},
-                 {"replication", Align::kRight},
-                 {"history", Align::kRight},
-                 {"moving", Align::kRight},
-                 {"short of replicas", Align::kRight},
-                 {"majority gone", Align::kRight},
-                 {"last backup"}});
+    Table table({"keyspace", "regions", right("partitions"), right("replication"), right("history"),
+                 right("moving"), right("short of replicas"), right("majority gone"),
+                 "last backup"});
     const auto bad = [](std::uint64_t count) {
         return Cell(shown(count), count > 0 ? Tone::kBad : Tone::kPlain);
     };
@@ -154,7 +138,7 @@ Task<Result<void>> cluster_status(const AdminClient& client, const Output& outpu
 }
 
 void print_audit(const admin::AuditList& list, const Output& output) {
-    Table table({{"time"}, {"kind"}, {"user"}, {"from"}, {"count", Align::kRight}, {"what"}});
+    Table table({"time", "kind", "user", "from", right("count"), "what"});
     for (const admin::AuditInfo& each : list.entries) {
         table.row({shown(each.time),
                    Cell(shown(each.kind), each.kind == "refusal" ? Tone::kWarn : Tone::kPlain),
@@ -197,7 +181,8 @@ private:
     bool told_ = false;
 };
 
-// Polls until `left` says 0; its first answer is what the progress counts from.
+// Polls the status until `left` returns 0. The progress bar counts down from the highest number
+// that `left` has returned so far.
 Task<Result<void>> wait_until_none(const AdminClient& client, const Output& output,
                                    std::string what,
                                    std::function<std::uint64_t(const ClusterInfo&)> left) {
@@ -224,7 +209,8 @@ Result<void> report_done(const std::string& sentence, const Output& output) {
     return report(wire::Json::Object{{"done", sentence}}, sentence, output);
 }
 
-// Only the settings go to the standard output, so that it can be the file.
+// Only the settings go to the standard output, so that the operator can redirect it into the new
+// node's file. All advice goes to the error stream.
 Task<Result<void>> cluster_add(const AdminClient& client, const ClusterOptions& options,
                                const Output& output) {
     const Machine machine = CO_TRY(Machine::named(options.added.region, options.added.host));
@@ -329,8 +315,8 @@ Task<Result<void>> cluster_move(const AdminClient& client, const ClusterOptions&
 
 // Groups similar moves: a node that joins a large cluster causes thousands.
 void print_moves(const admin::RebalancePlan& plan, const Output& output) {
-    std::map<std::array<std::string, 4>, std::vector<std::uint64_t>>
-        kinds;  // And their partitions.
+    // The partitions of each kind of move.
+    std::map<std::array<std::string, 4>, std::vector<std::uint64_t>> kinds;
     for (const auto& [what, moves] :
          {std::pair("replica", &plan.replicas), {"leader", &plan.leaders}}) {
         for (const admin::PlannedMove& move : *moves) {
@@ -342,25 +328,21 @@ void print_moves(const admin::RebalancePlan& plan, const Output& output) {
         output.out << "Nothing needs to move.\n";
         return;
     }
-    Table table({{"moves", Align::kRight},
-                 {"of"},
-                 {"from", Align::kRight},
-                 {"to", Align::kRight},
-                 {"why"},
-                 {"partitions"}});
+    Table table({right("moves"), "of", right("from"), right("to"), "why", "partitions"});
     for (const auto& [kind, partitions] : kinds) {
         constexpr std::size_t kShown = 8;
-        std::string first;
-        for (std::size_t i = 0; i < std::min(partitions.size(), kShown); ++i) {
-            first += (i == 0 ? "" : " ") + shown(partitions[i]);
-        }
+        const std::string first =
+            joined(partitions | std::views::take(kShown) |
+                       std::views::transform([](std::uint64_t id) { return shown(id); }),
+                   " ");
         table.row({shown(partitions.size()), kind[0], kind[1], kind[2], kind[3],
                    first + (partitions.size() > kShown ? " ..." : "")});
     }
     table.print(output);
 }
 
-// The cluster balances itself: this only shows it, and waits.
+// The cluster balances itself without being asked. This verb only shows the plan, and waits for its
+// end.
 Task<Result<void>> cluster_rebalance(const AdminClient& client, const ClusterOptions& options,
                                      const Output& output) {
     admin::RebalancePlan plan = CO_TRY(co_await client.ask(admin::kRebalancePlan));
@@ -384,10 +366,8 @@ Task<Result<void>> cluster_rebalance(const AdminClient& client, const ClusterOpt
 
 void add_leaving_verbs(AdminVerbs& verbs, ClusterOptions& options) {
     const auto of_node = [&options](Verb verb) {
-        return verb
-            .option({"node", "NODE"}, options.node.node.value,
-                    "Its id, as `cluster status` shows it")
-            .required();
+        return verb.required({"node", "NODE"}, options.node.node.value,
+                             "Its id, as `cluster status` shows it");
     };
     of_node(verbs.add("drain", "Move all replicas off a node", options, cluster_drain))
         .help(
@@ -429,10 +409,8 @@ void add_cluster_verbs(AdminVerbs& verbs) {
         .help("Each node has an audit log of its own: who, from where, and what.",
               {"--at 10.0.0.2:8009"});
     verbs.add("add", "Print the settings of a new node, with a token to join", options, cluster_add)
-        .option({"--region", "REGION"}, options.added.region, "The region of the new machine")
-        .required()
-        .option({"--host", "HOST"}, options.added.host, "Its address or name")
-        .required()
+        .required({"--region", "REGION"}, options.added.region, "The region of the new machine")
+        .required({"--host", "HOST"}, options.added.host, "Its address or name")
         .option({"--hours", "N"}, options.hours, "The time that it has to join (default 1)",
                 {1, admin::kTokenSecondsMax / 3600})
         .option({"--uses", "N"}, options.uses, "How many nodes the token admits (default 1)",
@@ -443,8 +421,7 @@ void add_cluster_verbs(AdminVerbs& verbs) {
     add_heal_verb(verbs);
     add_nodes_verbs(verbs);
     verbs.add("move", "Move a replica of a partition to another node", options, cluster_move)
-        .option({"--partition", "N"}, options.move.partition, "The partition")
-        .required()
+        .required({"--partition", "N"}, options.move.partition, "The partition")
         .option({"--from", "N"}, options.move.from.value, "The node that has it", {.min = 1})
         .required()
         .option({"--to", "N"}, options.move.to.value, "The node that gets it", {.min = 1})

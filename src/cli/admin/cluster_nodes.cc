@@ -13,18 +13,8 @@ namespace distkv::cli {
 namespace {
 
 void print_node_facts(const admin::NodeList& list, const Output& output) {
-    Table table({{"node"},
-                 {"region"},
-                 {"state"},
-                 {"version"},
-                 {"replicas", Align::kRight},
-                 {"leaders", Align::kRight},
-                 {"clock", Align::kRight},
-                 {"cores", Align::kRight},
-                 {"memory"},
-                 {"disk"},
-                 {"files"},
-                 {"certificate"}});
+    Table table({"node", "region", "state", "version", right("replicas"), right("leaders"),
+                 right("clock"), right("cores"), "memory", "disk", "files", "certificate"});
     for (const admin::NodeFacts& one : list.nodes) {
         const auto offset = std::chrono::microseconds(one.clock_offset_us.value_or(0));
         std::vector<Cell> cells{shown(one.node),
@@ -54,7 +44,7 @@ void print_node_facts(const admin::NodeList& list, const Output& output) {
 }
 
 void print_cluster_events(const admin::EventList& list, const Output& output) {
-    Table table({{"time"}, {"kind"}, {"user"}, {"what"}});
+    Table table({"time", "kind", "user", "what"});
     for (const admin::EventInfo& one : list.events) {
         table.row({shown(one.time), shown(one.kind), shown(one.user), shown(one.text)});
     }

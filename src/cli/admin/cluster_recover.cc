@@ -37,9 +37,11 @@ Task<Result<node::SurvivorState>> survivor_state_at(const AdminClient& client, s
     co_return node::decode_survivor_state(bytes);
 }
 
-// Asks each node that any answer names: the first node's directory may be old. Says why a node
-// does not count: one with a wrong certificate is alive, and must not be removed by mistake. One
-// that refuses the caller ends the recovery: the caller's rights may have been revoked.
+// Asks every node that any answer names, because the directory of the first node may be old.
+//
+// It prints why a node counts as lost: a node with a wrong certificate is alive, and must not be
+// removed by mistake. If a living node refuses the caller, the recovery ends, since that node may
+// know that the caller's rights have been revoked.
 Task<Result<SurvivorStates>> find_survivors(const AdminClient& client, const Output& output) {
     const std::string& first = client.at();
     const node::SurvivorState asked = CO_TRY(co_await survivor_state_at(client, first));
@@ -79,7 +81,8 @@ Task<Result<SurvivorStates>> find_survivors(const AdminClient& client, const Out
     co_return found;
 }
 
-// Changes with the survivors and with what they know, so that only the plan that was read is run.
+// Returns the code for --confirm. It is a checksum of who survives and how far their directory
+// reaches, so a plan that has changed since the operator read it is not run.
 std::string confirmation_of(const node::Recovery& recovery) {
     std::string facts = fmt::format("{} {}", to_string(recovery.from), recovery.end.index);
     for (const auto& [node, member] : recovery.directory.members) {
@@ -88,7 +91,8 @@ std::string confirmation_of(const node::Recovery& recovery) {
     return std::to_string(base::crc32c(facts));
 }
 
-// Homes with a majority, and branches with a majority and a whole copy.
+// The groups that can serve after the recovery: homes that still have a majority, and other
+// branches that have both a majority and a complete copy.
 using Usable = std::set<GroupId>;
 Usable usable_groups(const node::Recovery& recovery, const SurvivorStates& survivors) {
     Usable usable;
@@ -113,7 +117,7 @@ struct NodeFate {
     }
 };
 
-// Counts partitions.
+// How many partitions of a keyspace keep their home, get another one, or are lost.
 struct KeyspaceFate {
     std::string name;
     std::uint64_t stay = 0;
@@ -168,7 +172,7 @@ RecoveryPlan plan_of(const node::Recovery& recovery, const Usable& usable) {
 void print_recovery(const RecoveryPlan& plan, const Output& output) {
     output.out << "The metadata group has no majority. The survivors can restart as a cluster of "
                   "their own.\n\n";
-    Table nodes({{"node", Align::kRight}, {"region"}, {"HTTP"}, {"fate"}});
+    Table nodes({right("node"), "region", "HTTP", "fate"});
     for (const NodeFate& each : plan.nodes) {
         nodes.row(
             {shown(each.node), shown(each.region), shown(each.http),
@@ -176,10 +180,8 @@ void print_recovery(const RecoveryPlan& plan, const Output& output) {
     }
     nodes.print(output);
     output.out << "\n";
-    Table keyspaces({{"keyspace"},
-                     {"partitions that stay", Align::kRight},
-                     {"fail over", Align::kRight},
-                     {"are lost", Align::kRight}});
+    Table keyspaces(
+        {"keyspace", right("partitions that stay"), right("fail over"), right("are lost")});
     for (const KeyspaceFate& each : plan.keyspaces) {
         keyspaces.row(
             {shown(each.name), shown(each.stay), shown(each.fail_over), shown(each.lost)});
@@ -194,8 +196,9 @@ Make sure that the other nodes are off and stay off: they would go on serving th
 )";
 }
 
-// The lowest node goes first, so of two concurrent operators it refuses one. The others go
-// together, so that all branches are there when the new homes are chosen.
+// Sends the plan to the survivors. The one with the lowest id gets it first, so if two operators
+// recover at once, that node refuses the second before any other is touched. The others get it at
+// the same time, so that all branches are back when the new homes are chosen.
 Task<Result<void>> hand_out(const AdminClient& client, const node::Recovery& recovery,
                             const SurvivorStates& survivors) {
     std::map<NodeId, std::string> waiting;
@@ -225,7 +228,8 @@ Task<Result<void>> hand_out(const AdminClient& client, const node::Recovery& rec
     co_return outcome;
 }
 
-// Whether the node hears all survivors in the new cluster, and no usable branch lacks a home.
+// Whether the node is in the new cluster and hears all survivors, and no usable branch still
+// follows a deposed home.
 bool has_recovered(const node::Recovery& recovery, const Usable& usable,
                    const node::SurvivorState& now) {
     const auto& branches = now.directory.branches;

@@ -48,7 +48,7 @@ void print_conflict_gaps(const admin::ConflictGaps& list, const Output& output) 
 }
 
 void print_conflicts(const ConflictList& list, const Output& output) {
-    Table table({{"id"}, {"key"}, {"element"}, {"rule"}, {"lost"}, {"won"}});
+    Table table({"id", "key", "element", "rule", "lost", "won"});
     for (const ConflictInfo& one : list.conflicts) {
         table.row({shown(one.id), conflict_text(one.key), conflict_text(one.element),
                    shown(one.rule), conflict_text(one.loser), conflict_text(one.winner)});
@@ -58,13 +58,7 @@ void print_conflicts(const ConflictList& list, const Output& output) {
 }
 
 void print_conflict_report(const admin::ConflictReport& all, const Output& output) {
-    Table table({{"key"},
-                 {"rule"},
-                 {"written in"},
-                 {"since"},
-                 {"losers", Align::kRight},
-                 {"last lost"},
-                 {"to"}});
+    Table table({"key", "rule", "written in", "since", right("losers"), "last lost", "to"});
     for (const admin::DivergedKey& one : all.keys) {
         const bool has_lost = one.last && one.losers > 0;
         table.row({conflict_text(one.key), shown(one.rule), shown(one.regions),
@@ -158,8 +152,7 @@ void add_conflicts_verbs(AdminVerbs& verbs) {
             .option({"--from", "ID"}, asked.from, "Begin with this one");
     };
     const auto of_one = [&](Verb verb) {
-        return verb.option({"id", "ID"}, asked.id, "As `conflicts list` shows it")
-            .required()
+        return verb.required({"id", "ID"}, asked.id, "As `conflicts list` shows it")
             .option({"--keyspace", "NAME"}, asked.keyspace, which);
     };
     of_many(verbs.add("report", "Tell what diverged, how it was merged, and what lost",
@@ -172,10 +165,9 @@ void add_conflicts_verbs(AdminVerbs& verbs) {
         .help("The log has up to 256 KiB of the loser, and 256 bytes of the winner.",
               {"6639bf9fc164c0003f9a1c0b7d2e"});
     verbs.add("compare", "Compare two version vectors", options, compare_vectors)
-        .option({"first", "VECTOR"}, options.vector, "From a certificate, or from `conflicts show`")
-        .required()
-        .option({"second", "VECTOR"}, options.other_vector, "Another")
-        .required()
+        .required({"first", "VECTOR"}, options.vector,
+                  "From a certificate, or from `conflicts show`")
+        .required({"second", "VECTOR"}, options.other_vector, "Another")
         .help("The first is before, after or equal to the second, or they are concurrent.",
               {"1=2026-11-20T10:15:00.000000Z+0 3=2026-11-20T10:15:02.000000Z+0"});
     of_one(verbs.add("restore", "Write a loser again", options, restore_loser))

@@ -301,7 +301,8 @@ Task<Result<void>> run_call_verb(const AdminClient& client, const CallVerb& verb
 
 // ---- The verbs
 
-// What a call needs is positional, in the order of its command. What it may take is an option.
+// The arguments that a call requires become positional arguments, in the order of its Redis
+// command. The optional ones become options.
 void add_call_verb(AdminVerbs& verbs, CallOptions& options, const CallVerb& verb) {
     const CoordinationCall& call = call_named(verb.call);
     Verb added = verbs.add(verb.name, verb.one_line,
@@ -310,17 +311,13 @@ void add_call_verb(AdminVerbs& verbs, CallOptions& options, const CallVerb& verb
                            });
     for (const CoordinationCall::Argument& each : call.arguments()) {
         if (each.name == "steps") {
-            added
-                .option({"steps", "COMMAND"}, options.words, "A step, or UNDO and its compensation")
-                .required();
+            added.required({"steps", "COMMAND"}, options.words,
+                           "A step, or UNDO and its compensation");
         } else if (each.name == "events") {
-            added.option({"events", "ID TYPE DATA"}, options.words, "Three words for each event")
-                .required();
+            added.required({"events", "ID TYPE DATA"}, options.words, "Three words for each event");
         } else if (each.location == CallLocation::kIfMatch) {
-            added
-                .option({"version", "N"}, options.given[each.name],
-                        "The version that the stream must have: 0 if it is new, or any")
-                .required();
+            added.required({"version", "N"}, options.given[each.name],
+                           "The version that the stream must have: 0 if it is new, or any");
         } else if (each.name == "count" && call.lists()) {
             added.option({"--limit", "N"}, options.limit, "At most this many (default 1000)",
                          {.min = 1});

@@ -36,7 +36,8 @@ constexpr BundlePart kPartsOfNode[] = {{"/health", "health.json"},
                                        {"/v1/cluster", "cluster.json"},
                                        {"/metrics", "metrics.txt"}};
 
-// Prefixes and tags are parts of keys. The other two settings may be a user's code.
+// A bundle must not hold keys or a user's code. Prefixes and tags are parts of keys, and the
+// settings `merge` and `orphans` may hold a script.
 bool is_private_setting(const std::string& name, const wire::Json& value) {
     const std::string text = admin::plain_text(value);
     return ((name == "prefix" || name == "tags") && !text.empty() && text != "none") ||

@@ -27,8 +27,8 @@ struct DeleteTotals {
     Json spared_children;
 };
 
-// A page may be repeated, so it outlasts a change of leaders. The session tells if a failover has
-// undone earlier pages.
+// A page of DELMATCH is safe to repeat, so this retries while leaders change. It passes the session
+// token on from page to page, by which a node can tell that a failover has undone earlier pages.
 Task<Result<Json>> ask_for_page(const AdminClient& client, admin::HttpQuestion& question) {
     constexpr int kAttempts = 10;
     for (int attempt = 1;; ++attempt) {
@@ -119,10 +119,8 @@ Task<Result<void>> delete_keys(const AdminClient& client, const DeleteOptions& o
 void add_delete_keys_verb(AdminVerbs& verbs) {
     auto& options = verbs.more_options<DeleteOptions>();
     verbs.add("delete-keys", "Delete the keys that match a pattern", options, delete_keys)
-        .option({"name", "NAME"}, options.keyspace, "The keyspace")
-        .required()
-        .option({"pattern", "PATTERN"}, options.pattern, "As for SCAN; 'user:*' is a prefix")
-        .required()
+        .required({"name", "NAME"}, options.keyspace, "The keyspace")
+        .required({"pattern", "PATTERN"}, options.pattern, "As for SCAN; 'user:*' is a prefix")
         .option({"--rate", "N"}, options.rate, "Keys to look at in a second (default: 10000)",
                 {1, 1'000'000})
         .flag("--dry-run", options.is_dry, "Only count the keys, and name a few")

@@ -23,7 +23,8 @@ constexpr std::int64_t kCertificateDaysMin = 30;
 constexpr std::uint64_t kFreeBytesMin = std::uint64_t{2} << 30;  // Twice the default disk.reserve.
 constexpr std::uint64_t kOwnFiles = 4096;                        // For the store, logs and peers.
 
-// A verdict without warnings is one sentence. So no new warning can be overlooked here.
+// Warnings are appended to the verdict as further sentences. So looking for a second sentence also
+// finds the kinds of warning that are added later.
 Problems status_problems(const Patient& it) {
     Problems found;
     if (!it.status.healthy || it.status.verdict.contains(". ")) {
@@ -94,7 +95,8 @@ Problems missing_backups(const Patient& it) {
     return found;
 }
 
-// Only what the bounds prove counts: a slow link must not look like a wrong clock.
+// A node knows another's clock only within bounds, which a slow link widens. Only the difference
+// that the bounds prove counts, so that a slow link does not look like a wrong clock.
 Problems wrong_clocks(const Patient& it) {
     Problems found;
     for (const admin::NodeInfo& node : it.status.nodes) {

@@ -47,12 +47,7 @@ std::string bar_of(const admin::WaterfallStep& step, std::uint64_t total_us) {
 }
 
 void print_waterfall(const Waterfall& all, const Output& output) {
-    Table table({{"layer"},
-                 {"where"},
-                 {"when"},
-                 {"own ms", Align::kRight},
-                 {"light", Align::kRight},
-                 {"decision"}});
+    Table table({"layer", "where", "when", right("own ms"), right("light"), "decision"});
     for (const admin::WaterfallStep& step : all.steps) {
         const bool shows_stamp = step.stamp && step.layer.ends_with("stamp");  // 1.0 says "stamp".
         table.row({std::string(std::min<std::uint64_t>(step.depth, 4), ' ') + shown(step.layer),
@@ -89,7 +84,8 @@ struct Explained {
     }
 };
 
-// The client is where its node is.
+// Returns the node to ask. A request counts as coming from the region of the node that receives it,
+// so --from chooses a node there.
 Task<Result<std::string>> endpoint_in(const AdminClient& client, const ExplainOptions& options) {
     if (!options.from) {
         co_return client.at();
@@ -151,12 +147,8 @@ Task<Result<Explained>> explain_at(const AdminClient& client, const std::string&
 
 Task<Result<void>> compare_levels(const AdminClient& client, const std::string& endpoint,
                                   ExplainOptions options, const Output& output) {
-    Table table({{"level"},
-                 {"answered in"},
-                 {"total ms", Align::kRight},
-                 {"light", Align::kRight},
-                 {"age ms", Align::kRight},
-                 {"answer"}});
+    Table table(
+        {"level", "answered in", right("total ms"), right("light"), right("age ms"), "answer"});
     Json::Object answers;
     for (const model::NamedLevel& level : model::kLevels) {
         options.level = level.name;
@@ -216,14 +208,8 @@ std::string longest_step(const Waterfall& all) {
 }
 
 void print_requests(const admin::RequestList& list, const Output& output) {
-    Table table({{"id"},
-                 {"began"},
-                 {"kept"},
-                 {"where"},
-                 {"command"},
-                 {"keyspace"},
-                 {"total ms", Align::kRight},
-                 {"longest step"}});
+    Table table(
+        {"id", "began", "kept", "where", "command", "keyspace", right("total ms"), "longest step"});
     for (const Waterfall& one : list.requests) {
         table.row({shown(one.id.substr(0, 8)),
                    shown(one.began),
@@ -266,8 +252,7 @@ void add_explain_verbs(AdminVerbs& verbs) {
   distkv explain --from asia-pac SET user:alice hello
   distkv explain --from asia-pac --all-levels GET user:alice)");
     verbs.add("explain", "Run a command, and show where its time goes", explain, explain_command)
-        .option({"command", "WORD"}, explain.words, "A Redis command on keys")
-        .required()
+        .required({"command", "WORD"}, explain.words, "A Redis command on keys")
         .option({"--from", "REGION"}, explain.from, "Ask a node of that region")
         .option({"--keyspace", "NAME"}, explain.keyspace, kKeyspaceHelp)
         .option({"--level", "LEVEL"}, explain.level, "The level of a read")

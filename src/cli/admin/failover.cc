@@ -126,14 +126,8 @@ void print_failovers(const FailoverReport& all, const Output& output) {
         output.out << "No keyspace has failed over.\n";
         return;
     }
-    Table table({{"decided (UTC)"},
-                 {"keyspace"},
-                 {"cause"},
-                 {"from"},
-                 {"to"},
-                 {"silent", Align::kRight},
-                 {"took", Align::kRight},
-                 {"lost"}});
+    Table table({"decided (UTC)", "keyspace", "cause", "from", "to", right("silent"), right("took"),
+                 "lost"});
     for (const FailoverInfo& each : all.failovers) {
         table.row(
             {shown(each.decided.substr(0, each.decided.find('.'))), shown(each.keyspace),
@@ -178,10 +172,11 @@ bool has_way(const FailoverPlan& plan, FailoverWay way) {
     return std::ranges::count(plan.keyspaces, way, &KeyspaceFailover::way) > 0;
 }
 
-// A region that died a moment ago is neither up nor silent yet.
+// Waits a few seconds until the plan is decided for every keyspace. A region that died a moment ago
+// no longer answers, but does not count as silent yet.
 Task<Result<FailoverPlan>> decided_plan(const AdminClient& client,
                                         const admin::RegionScope& scope) {
-    const auto budget = time::Budget::starting(client.world().mono_now(), kDecidedWithin);
+    const auto budget = client.world().budget(kDecidedWithin);
     for (;; co_await client.world().sleep_for(kPollEvery)) {
         FailoverPlan plan = CO_TRY(co_await client.ask(admin::kPlanFailover, scope));
         if (!has_way(plan, FailoverWay::kUndecided) || budget.spent(client.world().mono_now())) {
@@ -213,7 +208,7 @@ FailoverReport failovers_for(const FailoverPlan& plan, const admin::FailoverList
 // Shows progress, and returns the failovers when none is under way. Fails if one is stopped.
 Task<Result<FailoverReport>> await_failovers(const AdminClient& client, const FailoverPlan& plan,
                                              std::ostream& progress) {
-    const auto budget = time::Budget::starting(client.world().mono_now(), kMovedWithin);
+    const auto budget = client.world().budget(kMovedWithin);
     for (std::uint64_t before = 0;; co_await client.world().sleep_for(kPollEvery)) {
         const admin::FailoverList list = CO_TRY(co_await client.ask(admin::kListFailovers));
         FailoverReport ours = failovers_for(plan, list);
@@ -306,8 +301,7 @@ void add_failover_verbs(AdminVerbs& verbs) {
   distkv failover run us-east
   distkv failover report)");
     const auto scoped = [&scope](Verb verb) {
-        return verb.option({"region", "REGION"}, scope.region, "The region to leave")
-            .required()
+        return verb.required({"region", "REGION"}, scope.region, "The region to leave")
             .option({"--keyspace", "NAME"}, scope.keyspace, "Only this one (default: all)");
     };
     scoped(

@@ -13,12 +13,8 @@ using admin::HotSpot;
 namespace {
 
 void print_spots(const char* what, const std::vector<HotSpot>& spots, const Output& output) {
-    Table table({{what},
-                 {"keyspace"},
-                 {"reads/s", Align::kRight},
-                 {"writes/s", Align::kRight},
-                 {"leader", Align::kRight},
-                 {"clients at nodes"}});
+    Table table({what, "keyspace", right("reads/s"), right("writes/s"), right("leader"),
+                 "clients at nodes"});
     for (const HotSpot& spot : spots) {
         table.row({spot.key          ? shown(spot.key)
                    : spot.key_base64 ? "base64:" + shown(spot.key_base64)

@@ -31,7 +31,7 @@ struct KeyspaceOptions {
     WaitOptions wait;
 };
 
-// The node gets the code, not the name of its file.
+// Replaces the name of a file in a setting by the code in that file, which the node cannot read.
 Result<std::string> with_code(const std::string& word) {
     if (!word.starts_with("merge=lua:") && !word.starts_with("orphans=saga:")) {
         return word;
@@ -64,7 +64,8 @@ std::string rpo_cell(const admin::RpoInfo& rpo) {
     return rpo_text(rpo) + (rpo.cut_off ? "; cut off: up to " + rpo_text(*rpo.cut_off) : "");
 }
 
-// The setting is 0 for the databases 0 to 15, and a node of release 1.0 does not have it.
+// Returns the number by which SELECT finds the keyspace. The databases 0 to 15 have it in their
+// names and 0 as their setting, and a node of release 1.0 does not report the setting.
 std::string database_cell(const admin::KeyspaceInfo& keyspace) {
     if (const auto number = service::database_named(keyspace.name)) {
         return shown(*number);
@@ -91,19 +92,9 @@ std::string remark_on(const admin::KeyspaceInfo& keyspace) {
 }
 
 void print_keyspaces(const admin::KeyspaceList& list, const Output& output) {
-    Table table({{"keyspace"},
-                 {"home"},
-                 {"regions"},
-                 {"paused"},
-                 {"partitions", Align::kRight},
-                 {"replication", Align::kRight},
-                 {"history", Align::kRight},
-                 {"level"},
-                 {"protection"},
-                 {"RPO"},
-                 {"access"},
-                 {"last backup"},
-                 {"database", Align::kRight}});
+    Table table({"keyspace", "home", "regions", "paused", right("partitions"), right("replication"),
+                 right("history"), "level", "protection", "RPO", "access", "last backup",
+                 right("database")});
     for (const admin::KeyspaceInfo& each : list.keyspaces) {
         table.row({shown(each.name) + remark_on(each),
                    each.mode == "active" ? "all" : shown(each.home), shown(each.regions),
@@ -152,7 +143,8 @@ Task<Result<void>> keyspace_describe(const AdminClient& client, const KeyspaceOp
     co_return show(details, print_keyspace, output);
 }
 
-// The change has been made, so it is no error if the user may not see the rest.
+// Says what the keyspace survives and what its writes cost. The change has been made by now, so it
+// is no error if the user lacks the right to see these facts.
 Task<void> print_outlook(const AdminClient& client, std::string name, const Output& output) {
     if (output.json) {
         co_return;
@@ -181,8 +173,9 @@ Task<Result<void>> keyspace_create(const AdminClient& client, const KeyspaceOpti
     co_return Result<void>();
 }
 
-// Says what would be lost. Without --yes it asks, if a person is there.
-// A new mode gives up some promises for others, which need not lower the protection.
+// Says what a change would give up, and fails unless --yes or a person at the terminal agrees. A
+// new mode gets other words, because it trades some promises for others and need not lower the
+// protection.
 Result<void> get_consent(const KeyspaceOptions& options, bool is_mode, std::string lost,
                          const Output& output) {
     lost = lost.substr(0, lost.rfind(admin::kConsentNeeded));
@@ -195,7 +188,8 @@ Result<void> get_consent(const KeyspaceOptions& options, bool is_mode, std::stri
                : fail(Errc::kInvalid, lost + "; add --yes to confirm");
 }
 
-// A new mode or pin is awaited even without --wait, but only until the directory has it.
+// Says what is missing until the directory shows a new mode or pin as complete. `keyspace set`
+// waits for that even without --wait, which also waits for the copies in all regions.
 Task<Result<admin::PendingList>> pending_of_setting(const AdminClient& client,
                                                     const admin::ChangeSetting& request) {
     const admin::KeyspaceList list =
@@ -235,7 +229,8 @@ std::vector<std::string> in_working_order(std::vector<std::string> words) {
     return words;
 }
 
-// Only the node knows what holds a split up. The setting has been made even if it does not say.
+// Prints what a split is waiting for, in the node's words. The setting has been made by now, so it
+// is no error if the node does not answer.
 Task<void> print_splitting(const AdminClient& client, std::string name, const Output& output) {
     const auto list = co_await client.ask(admin::kListKeyspaces, {.rpo = false});
     for (const admin::KeyspaceInfo& each : list.value_or(admin::KeyspaceList()).keyspaces) {
@@ -344,8 +339,7 @@ void add_keyspace_verbs(AdminVerbs& verbs) {
   distkv keyspace drop shop
   distkv keyspace create --help      lists the settings)");
     const auto named = [&options](Verb verb, bool is_new = false) {
-        return verb.option({"name", "NAME"}, options.name, "The keyspace")
-            .required()
+        return verb.required({"name", "NAME"}, options.name, "The keyspace")
             .check([&options, is_new]() -> Result<void> {
                 TRY(settings_in(options, is_new));
                 return {};
@@ -365,13 +359,11 @@ void add_keyspace_verbs(AdminVerbs& verbs) {
         .help(settings_help(true), {"shop", "shop regions=eu-west,us-east history=24h"});
     with_wait(named(verbs.add("set", "Change the settings of a keyspace", options, keyspace_set)),
               options.wait)
-        .option(settings, options.settings, "See below")
-        .required()
+        .required(settings, options.settings, "See below")
         .flag("--yes", options.yes, "Even if it lowers the protection")
         .help(settings_help(false), {"shop history=forever", "shop acknowledge=async --yes"});
     named(verbs.add("rename", "Give a keyspace another name", options, keyspace_rename))
-        .option({"new-name", "NEW"}, options.new_name, "Its new name")
-        .required()
+        .required({"new-name", "NEW"}, options.new_name, "Its new name")
         .help(
             "Its keys, settings and database number stay, and the rights of its users follow it. "
             "Its Redis connections are closed. All nodes must be up.",

@@ -30,11 +30,11 @@ struct ImportOptions {
     std::string password_file;
     std::string ca;
 
-    // What check_import() makes of them.
+    // check_import() derives these two from the options above.
     std::optional<migrate::Server> server;
     std::optional<std::uint64_t> chosen;
 
-    // Whether `source` is a word that asks an import which runs.
+    // Whether `source` is no source, but a request to an import that is running already.
     [[nodiscard]] bool asks() const { return source == "finish" || source == "status"; }
 };
 
@@ -81,7 +81,8 @@ migrate::Keyspace keyspace_to_move(const AdminClient& client, std::string name) 
     return {calls_by(client), {client.at(), login.user, login.password}, std::move(name)};
 }
 
-// The source never gets the password of DistKV. One process has one authority for TLS.
+// Reads the source's URL. The source has a login of its own, so that it never sees the password for
+// DistKV. Its authority goes into `login`, because a process has only one set of them.
 Result<void> check_server(ImportOptions& options, LoginOptions& login) {
     const ServerUrl url = TRY(parse_server_url(options.source));
     if (!url.is_redis() || (url.scheme == "redis" && !options.ca.empty())) {
@@ -193,7 +194,8 @@ Task<Result<void>> move_in(const AdminClient& client, const ImportOptions& optio
         co_return co_await (options.source == "finish" ? finish_moving_in : show_moving_in)(into,
                                                                                             output);
     }
-    // It may ask for the password, which the keyspace needs for its functions.
+    // This first call asks the person for a missing password. The import needs that in advance, for
+    // the connection over which it loads functions.
     static_cast<void>(CO_TRY(co_await client.ask(admin::kListKeyspaces, {.rpo = false})));
     const migrate::Keyspace into = keyspace_to_move(client, options.into);
     MoveProgress progress(output);
@@ -266,9 +268,8 @@ void add_migrate_verbs(AdminVerbs& verbs) {
   distkv import status
   distkv import finish)");
     verbs.add("import", "Move in from Redis or Valkey", in, move_in)
-        .option({"source", "SOURCE"}, in.source,
-                "An RDB file, redis[s]://[USER:PASSWORD@]HOST[:PORT][/DB], `status` or `finish`")
-        .required()
+        .required({"source", "SOURCE"}, in.source,
+                  "An RDB file, redis[s]://[USER:PASSWORD@]HOST[:PORT][/DB], `status` or `finish`")
         .option({"--into", "NAME"}, in.into, "The keyspace")
         .option({"--db", "N"}, in.database, "The source's database, if it uses others than 0")
         .flag("--follow", in.follows, "Follow the source's writes until `distkv import finish`")

@@ -34,15 +34,8 @@ void print_orphans(const admin::OrphanList& list, const Output& output) {
         output.out << "No orphans are listed. A lost region lists its own when it returns.\n";
         return;
     }
-    Table table({{"id"},
-                 {"keyspace"},
-                 {"key"},
-                 {"write"},
-                 {"time"},
-                 {"client"},
-                 {"acknowledged"},
-                 {"state"},
-                 {"transaction"}});
+    Table table({"id", "keyspace", "key", "write", "time", "client", "acknowledged", "state",
+                 "transaction"});
     for (const admin::OrphanInfo& one : list.orphans) {
         const std::string what =
             one.by ? shown(one.by) : beginning_of(one.value, one.value_base64.has_value());
@@ -129,8 +122,7 @@ void add_orphans_verbs(AdminVerbs& verbs) {
             "returned.",
             {"--open", "--keyspace shop --limit 20"});
     verbs.add("show", "Show one orphan, with its whole value", options.list, orphans_show)
-        .option({"id", "ID"}, options.list.id, "As the list shows it")
-        .required()
+        .required({"id", "ID"}, options.list.id, "As the list shows it")
         .help("The list cuts long values short; this does not.", {"3f9a1c0b7d2e4a65c810"});
     verbs.add("resolve", "Apply orphans, or discard them", resolve, orphans_resolve)
         .option({"id", "ID"}, resolve.id, "One orphan")

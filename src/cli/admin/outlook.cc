@@ -9,7 +9,8 @@ namespace distkv::cli {
 
 namespace {
 
-// The server takes the named region, or else the nearest on the map. That need not be the fastest.
+// Chooses the standby as the server does: the region that the setting names, or else the nearest
+// one on the map, even if another has a shorter round trip.
 std::string standby_of(const admin::KeyspaceInfo& keyspace, const admin::RegionList& planet) {
     const auto place_of = [&planet](const std::string& name) -> std::optional<geo::Coordinates> {
         const auto at = std::ranges::find(planet.regions, name, &admin::RegionInfo::name);

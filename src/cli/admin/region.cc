@@ -47,11 +47,8 @@ std::string place_of(const admin::RegionInfo& region) {
 }
 
 void print_links(const admin::RegionList& list, const Output& output) {
-    Table table({{"link"},
-                 {"round trip p50", Align::kRight},
-                 {"p99", Align::kRight},
-                 {"light needs", Align::kRight},
-                 {"route factor", Align::kRight}});
+    Table table({"link", right("round trip p50"), right("p99"), right("light needs"),
+                 right("route factor")});
     const auto text = [](std::optional<double> number, const char* unit) {
         return number ? fixed_decimals(*number, 1) + unit : "?";
     };
@@ -64,12 +61,8 @@ void print_links(const admin::RegionList& list, const Output& output) {
 }
 
 void print_lag(const admin::LagList& lag, const Output& output) {
-    Table table({{"keyspace"},
-                 {"home"},
-                 {"copy in"},
-                 {"state"},
-                 {"lag at most", Align::kRight},
-                 {"entries behind", Align::kRight}});
+    Table table(
+        {"keyspace", "home", "copy in", "state", right("lag at most"), right("entries behind")});
     for (const admin::KeyspaceLag& keyspace : lag.keyspaces) {
         for (const admin::RegionLag& region : keyspace.regions) {
             const bool is_out =
@@ -112,9 +105,9 @@ void print_active_notes(const admin::LagList& lag, const Output& output) {
 }
 
 void print_regions(const RegionStatus& status, const Output& output) {
-    std::vector<Column> columns{{"region"}, {"place"}, {"nodes up", Align::kRight}, {"home of"}};
+    std::vector<Column> columns{"region", "place", right("nodes up"), "home of"};
     for (const admin::RegionInfo& region : status.list.regions) {
-        columns.push_back({"to " + shown(region.name), Align::kRight});
+        columns.push_back(right("to " + shown(region.name)));
     }
     Table table(std::move(columns));
     for (const admin::RegionInfo& region : status.list.regions) {
@@ -141,7 +134,7 @@ Task<Result<void>> region_status(const AdminClient& client, const Output& output
 }
 
 void print_comparison(const admin::Comparison& all, const Output& output) {
-    Table table({{"keyspace"}, {"partitions", Align::kRight}, {"verdict"}, {"regions"}});
+    Table table({"keyspace", right("partitions"), "verdict", "regions"});
     for (const admin::Finding& one : all.findings) {
         const Tone tone = one.verdict == Likeness::kDiffer ? Tone::kBad : Tone::kPlain;
         table.row({shown(one.keyspace), shown(one.partitions), Cell(shown(one.verdict), tone),
@@ -210,7 +203,7 @@ Task<Result<void>> region_resume(const AdminClient& client, const RegionOptions&
                      output);
 }
 
-// Returns the keyspace's regions, that one last.
+// Returns the regions of an active keyspace, with the one that `scope` names last.
 Task<Result<std::vector<admin::RegionLag>>> active_regions(const AdminClient& client,
                                                            const admin::RegionScope& scope) {
     admin::LagList lag = CO_TRY(co_await client.ask(admin::kReplicationLag));
@@ -267,12 +260,13 @@ Task<Result<void>> region_drop(const AdminClient& client, const RegionOptions& o
                      output);
 }
 
-// It releases only what it has shown, so a later drop cannot add to the risk unseen.
+// The request names exactly the counters and units that were listed. If more units freeze
+// meanwhile, they are not released unseen.
 Task<Result<void>> region_release(const AdminClient& client, const RegionOptions& options,
                                   const Output& output) {
     admin::ReleaseFrozen request{options.scope.region, options.scope.keyspace.value_or("")};
     std::vector<std::vector<admin::FrozenCounter>> pages;
-    Table table({{"counter"}, {"could be oversold by", Align::kRight}});
+    Table table({"counter", right("could be oversold by")});
     admin::FrozenPage all;
     do {
         const admin::FrozenPage page = CO_TRY(co_await client.ask(admin::kReleaseFrozen, request));
@@ -334,9 +328,8 @@ void add_region_verbs(AdminVerbs& verbs) {
   distkv region pause asia-pac              then: distkv region resume asia-pac
   distkv region add fra --place 50.11,8.68)");
     const auto named = [](Verb verb, std::string& region) {
-        return verb
-            .option({"region", "REGION"}, region, "Any of its names: us-east, us-east-1, ...")
-            .required();
+        return verb.required({"region", "REGION"}, region,
+                             "Any of its names: us-east, us-east-1, ...");
     };
     const auto scoped = [&](Verb verb) {
         return with_wait(named(verb, options.scope.region), options.wait)
@@ -370,8 +363,7 @@ void add_region_verbs(AdminVerbs& verbs) {
             {"asia-pac", "asia-pac --keyspace shop"});
     named(verbs.add("drop", "Take a region out of an active keyspace", options, region_drop),
           options.scope.region)
-        .option({"--keyspace", "NAME"}, options.scope.keyspace, "The active keyspace")
-        .required()
+        .required({"--keyspace", "NAME"}, options.scope.keyspace, "The active keyspace")
         .flag("--yes", options.yes, "Even if it has writes that the others lack")
         .help(
             "A living region is drained first: its clients go elsewhere, and it hands over its "
@@ -380,8 +372,7 @@ void add_region_verbs(AdminVerbs& verbs) {
     named(verbs.add("release", "Release the frozen escrow units of a dropped region", options,
                     region_release),
           options.scope.region)
-        .option({"--keyspace", "NAME"}, options.scope.keyspace, "The active keyspace")
-        .required()
+        .required({"--keyspace", "NAME"}, options.scope.keyspace, "The active keyspace")
         .flag("--yes", options.yes, "Even though they could be oversold")
         .help("It first shows how many units each counter could oversell. It is safe to repeat.",
               {"asia-pac --keyspace carts"});

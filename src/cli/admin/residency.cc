@@ -11,19 +11,9 @@ namespace distkv::cli {
 namespace {
 
 void print_ledgers(const admin::Residency& all, const Output& output) {
-    Table nodes({{"node", Align::kRight},
-                 {"region"},
-                 {"pin"},
-                 {"replicas", Align::kRight},
-                 {"counts since"}});
-    Table ledger({{"node", Align::kRight},
-                  {"region"},
-                  {"keyspace"},
-                  {"way"},
-                  {"calls", Align::kRight},
-                  {"sent", Align::kRight},
-                  {"received", Align::kRight},
-                  {"refused", Align::kRight}});
+    Table nodes({right("node"), "region", "pin", right("replicas"), "counts since"});
+    Table ledger({right("node"), "region", "keyspace", "way", right("calls"), right("sent"),
+                  right("received"), right("refused")});
     for (const admin::NodeLedger& one : all.nodes) {
         nodes.row({shown(one.node), shown(one.region),
                    all.state == "not pinned" ? ""
@@ -57,7 +47,7 @@ void print_residency(const admin::Residency& all, const Output& output) {
     for (const auto& [begin, names] : sentences) {
         output.out << (names.empty() ? "" : fmt::format("{}: {}.\n", begin, names));
     }
-    Table pins({{"allow"}, {"asked for"}, {"holds since"}});
+    Table pins({"allow", "asked for", "holds since"});
     for (const admin::PinInfo& pin : all.pins) {
         pins.row({pin.allow.empty() ? "any" : shown(pin.allow), shown(pin.since),
                   shown(pin.holds_since)});
@@ -78,8 +68,7 @@ void add_residency_verb(AdminVerbs& verbs) {
     verbs
         .add("residency", "Show where a pinned keyspace is, and has been sent",
              showing(admin::kGetResidency, print_residency, &options))
-        .option({"name", "KEYSPACE"}, options.name, "The keyspace")
-        .required();
+        .required({"name", "KEYSPACE"}, options.name, "The keyspace");
 }
 
 }  // namespace distkv::cli

@@ -52,7 +52,7 @@ void print_secrets(const SecretsStatus& status, const Output& output) {
         output.out << output.paint(shown(warning), Tone::kWarn) << "\n";
     }
     output.out << (status.clients_need.empty() ? "" : shown(status.clients_need) + "\n");
-    Table nodes({{"node"}, {"secrets"}, {"authority's key"}, {"certificate until"}, {""}});
+    Table nodes({"node", "secrets", "authority's key", "certificate until", ""});
     for (const admin::NodeSecrets& each : status.nodes) {
         const bool is_named = std::ranges::contains(status.signers, each.node);
         nodes.row({shown(each.node),
@@ -65,14 +65,15 @@ void print_secrets(const SecretsStatus& status, const Output& output) {
                                                                    : shown(each.trouble)});
     }
     nodes.print_after_blank_line(output);
-    Table revoked({{"revoked"}, {"expires"}, {"key"}});
+    Table revoked({"revoked", "expires", "key"});
     for (const admin::RevokedCertificate& each : status.revoked) {
         revoked.row({shown(each.name), shown(each.expires), shown(each.key.substr(0, 16))});
     }
     revoked.print_after_blank_line(output);
 }
 
-// Waits until `pending` names nothing. An error while the node restarts does not end the wait.
+// Polls the status until `pending` finds nothing missing in it. A node that does not answer for a
+// while, as when it restarts, does not end the wait.
 Task<Result<SecretsStatus>> await_secrets(
     const AdminClient& client, const SecretsOptions& options, const Output& output,
     std::function<admin::PendingList(const SecretsStatus&)> pending) {
@@ -150,7 +151,8 @@ Task<Result<void>> secrets_signers(const AdminClient& client, const SecretsOptio
                    print_secrets, output);
 }
 
-// The file may have a private key too, and that stays here.
+// Sends only the certificate. The file may also hold its private key, which must not leave this
+// machine.
 Task<Result<void>> secrets_revoke(const AdminClient& client, const SecretsOptions& options,
                                   const Output& output) {
     const std::vector<std::string> all =
@@ -174,7 +176,7 @@ void print_authority(const SecretsStatus& status, const Output& output) {
 }
 
 void print_join_tokens(const admin::JoinTokenList& list, const Output& output) {
-    Table table({{"id"}, {"made by"}, {"expires"}, {"used", Align::kRight}, {""}});
+    Table table({"id", "made by", "expires", right("used"), ""});
     for (const admin::JoinTokenInfo& each : list.tokens) {
         table.row({shown(each.id), shown(each.made_by), shown(each.expires.substr(0, 19) + "Z"),
                    fmt::format("{} of {}", each.used, each.uses), each.revoked ? "revoked" : ""});
@@ -211,18 +213,13 @@ void add_secrets_verbs(AdminVerbs& verbs) {
   distkv secrets replace            after a node was removed, or a disk was lost
   distkv secrets signers 1 4        only these nodes hold the key of the authority
   distkv secrets revoke alice.pem)");
-    const auto with_timeout = [&options](Verb verb) {
-        return verb.option({"--timeout", "TIME"}, options.timeout,
-                           "Stop waiting after this long without progress (default 1m)",
-                           {std::chrono::seconds(1), std::chrono::hours(24)});
-    };
+    const auto timed = [&options](Verb verb) { return with_timeout(verb, options.timeout); };
     verbs
         .add("status", "Show signers, revoked certificates, and the progress of a replacement",
              showing(admin::kSecretsStatus, print_secrets))
         .help("It also says what a removed node still knows, and which nodes have old secrets.",
               {"", "--json"});
-    with_timeout(
-        verbs.add("replace", "Replace all secrets of the cluster", options, secrets_replace))
+    timed(verbs.add("replace", "Replace all secrets of the cluster", options, secrets_replace))
         .option({"--signers", "NODE"}, options.signers,
                 "The nodes that hold the new authority's key (default: the present ones)")
         .flag("--clients-ready", options.clients_ready,
@@ -231,25 +228,22 @@ void add_secrets_verbs(AdminVerbs& verbs) {
             "Replaces the authority, the nodes' certificates, the cluster's secret, and the keys "
             "of tokens and of the audit. The cluster goes on if you quit; run it again to watch.",
             {"", "--signers 2 5"});
-    with_timeout(verbs.add("signers", "Name the nodes that hold the key of the authority", options,
-                           secrets_signers))
-        .option({"nodes", "NODE"}, options.signers, "Their ids")
-        .required()
+    timed(verbs.add("signers", "Name the nodes that hold the key of the authority", options,
+                    secrets_signers))
+        .required({"nodes", "NODE"}, options.signers, "Their ids")
         .help("One of them must be up when a node joins, or renews its certificate.", {"1 4"});
     verbs
         .add("authority", "Print what clients should have as ca.pem",
              showing(admin::kSecretsStatus, print_authority))
         .help("During a replacement that is the new authority and the old one.", {">new.pem"});
     verbs.add("revoke", "Revoke a certificate", options, secrets_revoke)
-        .option({"file", "FILE"}, options.subject, "The certificate, as PEM")
-        .required()
+        .required({"file", "FILE"}, options.subject, "The certificate, as PEM")
         .help("Its connections end. That of a node is revoked when the node is removed.",
               {"alice.pem"});
     verbs.add("tokens", "List the join tokens", showing(admin::kListJoinTokens, print_join_tokens))
         .help("`distkv cluster add` makes them. The list has their ids, and no secret.", {""});
     verbs.add("revoke-token", "Revoke a join token", options, secrets_revoke_token)
-        .option({"token", "ID|FILE"}, options.subject, "Its id, or a file that holds it")
-        .required()
+        .required({"token", "ID|FILE"}, options.subject, "Its id, or a file that holds it")
         .help("A token of `distkv init` is listed only once it is used, so name its file.",
               {"3f9a0c41b7de", "cluster/10.0.2.1/token"});
 }

@@ -54,15 +54,8 @@ void print_what_is_missing(const TransactionList& list, const Output& output) {
 }
 
 void print_transactions(const TransactionList& list, const Output& output) {
-    Table table({{"attempt"},
-                 {"keyspace"},
-                 {"coordinator", Align::kRight},
-                 {"age", Align::kRight},
-                 {"state"},
-                 {"partitions", Align::kRight},
-                 {"holds"},
-                 {"waiters", Align::kRight},
-                 {"waits for"}});
+    Table table({"attempt", "keyspace", right("coordinator"), right("age"), "state",
+                 right("partitions"), "holds", right("waiters"), "waits for"});
     for (const TransactionInfo& one : list.transactions) {
         std::string waits_for = "-";
         for (const TransactionPart& part : one.partitions) {
@@ -130,8 +123,7 @@ void add_txn_verbs(AdminVerbs& verbs) {
         .help("Those with most waiters come first, then the oldest.",
               {"", "--keyspace shop --limit 10"});
     verbs.add("show", "Show one transaction, with its partitions and keys", options, txn_show)
-        .option({"attempt", "ATTEMPT"}, options.attempt, "As the list shows it")
-        .required()
+        .required({"attempt", "ATTEMPT"}, options.attempt, "As the list shows it")
         .option({"--keyspace", "NAME"}, options.keyspace,
                 "Its keyspace; needed if you may not manage all")
         .help("A request that begins again does so as a new attempt.", {"1-1-7365182054400000000"});

@@ -88,10 +88,9 @@ constexpr Duration kLookForPendingEvery = std::chrono::milliseconds(100);
 
 std::string pending_text(const admin::PendingList& list) {
     constexpr std::size_t kNamedMax = 4;
-    std::string text;
-    for (std::size_t i = 0; i < std::min(list.pending.size(), kNamedMax); ++i) {
-        text += (i == 0 ? "" : "; ") + list.pending[i].what;
-    }
+    const std::string text = joined(
+        list.pending | std::views::take(kNamedMax) | std::views::transform(&admin::Pending::what),
+        "; ");
     return list.pending.size() > kNamedMax
                ? fmt::format("{}; and {} more", text, list.pending.size() - kNamedMax)
                : text;
@@ -100,10 +99,13 @@ std::string pending_text(const admin::PendingList& list) {
 }  // namespace
 
 Verb with_wait(Verb verb, WaitOptions& options) {
-    return verb.flag("--wait", options.is_wanted, "Return only when it is in force in every region")
-        .option({"--timeout", "TIME"}, options.timeout,
-                "Stop waiting after this long without progress (default 1m)",
-                {std::chrono::seconds(1), std::chrono::hours(24)});
+    verb.flag("--wait", options.is_wanted, "Return only when it is in force in every region");
+    return with_timeout(verb, options.timeout);
+}
+
+Verb with_timeout(Verb verb, Duration& timeout) {
+    return verb.option({"--timeout", "TIME"}, timeout,
+                       "Stop waiting after this long without progress (default 1m)", {1s, 24h});
 }
 
 Task<Result<void>> await_nothing_pending(World& world, LookForPending look, Duration timeout,
@@ -115,10 +117,10 @@ Task<Result<void>> await_nothing_pending(World& world, LookForPending look, Dura
     for (MonoTime due = began + timeout;; co_await world.sleep_for(kLookForPendingEvery)) {
         const Result<admin::PendingList> list = co_await look();
         if (!list && list.error().code == Errc::kInvalid) {
-            co_return fail(Errc::kInvalid,
-                           "the change has been made, but this node cannot say how far it "
-                           "has got: " +
-                               list.error().detail);
+            co_return fail(
+                Errc::kInvalid,
+                "the change has been made, but this node cannot say how far it has got: {}",
+                list.error().detail);
         }
         if (list && list->pending.empty()) {
             co_return Result<void>();
@@ -149,7 +151,8 @@ Task<Result<void>> wait_if_wanted(const AdminClient& client, std::optional<std::
         co_return Result<void>();
     }
     const MonoTime began = client.world().mono_now();
-    // A copy that is younger than this wait has all that was written before it.
+    // The node counts a region's copy as pending while it is older than the time waited so far. A
+    // younger copy has every write that was made before the wait began.
     const auto look = [&] {
         const auto waited_ms = (client.world().mono_now() - began) / std::chrono::milliseconds(1);
         return client.ask(admin::kListPending, {keyspace, static_cast<std::uint64_t>(waited_ms)});

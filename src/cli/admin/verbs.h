@@ -150,14 +150,14 @@ struct WaitOptions {
     Duration timeout = std::chrono::minutes(1);  // Any progress starts it anew.
 };
 
-// Adds --wait and --timeout.
-Verb with_wait(Verb verb, WaitOptions& options);
+Verb with_wait(Verb verb, WaitOptions& options);  // Adds --wait and --timeout.
+Verb with_timeout(Verb verb, Duration& timeout);  // Adds only --timeout.
 
 // Says what is missing now. An error ends the wait if it is kInvalid, and else counts as missing.
 using LookForPending = std::function<Task<Result<admin::PendingList>>()>;
 
-// Looks until nothing is missing, and shows what is after two seconds. The error after `timeout`
-// without progress names it too.
+// Calls `look` until nothing is missing. After two seconds it shows what still is. If there is no
+// progress for `timeout`, it fails with an error that names the same.
 Task<Result<void>> await_nothing_pending(World& world, LookForPending look, Duration timeout,
                                          const Output& output);
 

@@ -28,8 +28,7 @@ std::string stage_text(const ViewProgress& progress) {
 }
 
 void print_views(const admin::ViewList& list, const Output& output) {
-    Table table(
-        {{"name"}, {"from"}, {"match"}, {"by"}, {"state"}, {"position"}, {"lag", Align::kRight}});
+    Table table({"name", "from", "match", "by", "state", "position", right("lag")});
     std::string troubles;
     for (const auto& [view, progress, rebuild] : list.views) {
         const std::string by = view.function ? fmt::format("{} ({})", *view.function,
@@ -65,7 +64,8 @@ Task<Result<void>> list_views(const AdminClient& client, const ViewOptions& opti
     co_return show(list, print_views, output);
 }
 
-// The cluster goes on by itself if this gives up.
+// Waits until the view is built. The cluster builds it by itself, so it does no harm if this wait
+// is interrupted.
 Task<Result<void>> await_built(const AdminClient& client, const ViewOptions& options,
                                const Output& output) {
     const std::string& name = options.definition.name;
@@ -118,8 +118,7 @@ Task<Result<void>> drop_view(const AdminClient& client, const ViewOptions& optio
 void add_shared_view_verbs(AdminVerbs& verbs, ViewOptions& options, Verb create) {
     admin::ViewDefinition& view = options.definition;
     const auto add_name = [&view](Verb verb) {
-        return verb.option({"name", "NAME"}, view.name, "Its name, which is that of a keyspace")
-            .required();
+        return verb.required({"name", "NAME"}, view.name, "Its name, which is that of a keyspace");
     };
     const auto add_no_wait = [&options](Verb verb) {
         verb.flag("--no-wait", options.returns_at_once, "Return before it is built");
@@ -162,9 +161,8 @@ void add_view_verbs(AdminVerbs& verbs) {
     add_shared_view_verbs(
         verbs, options,
         verbs.add("create", "Build a view, and keep it up to date", options, create_view)
-            .option({"--function", "REDUCER"}, options.definition.function,
-                    "Takes the value of a key and an event, and returns the next value")
-            .required()
+            .required({"--function", "REDUCER"}, options.definition.function,
+                      "Takes the value of a key and an event, and returns the next value")
             .option({"--route", "FUNCTION"}, options.definition.route,
                     "Returns the keys for an event (default: the key of its stream)")
             .help("It folds the events that the streams have, and then follows the journal. "

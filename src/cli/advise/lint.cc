@@ -68,7 +68,8 @@ std::optional<Finding> strong_by_default(const admin::KeyspaceInfo& keyspace, co
                    "level=session"};
 }
 
-// Both cases promise the latest value, and break that promise to stay available.
+// Finds keyspaces whose level promises the latest value, but whose other settings break that
+// promise to stay available.
 void add_wanting_all(const admin::KeyspaceInfo& keyspace, const Watch& watch,
                      std::vector<Finding>& findings) {
     const std::string level = keyspace.policy.text("level");

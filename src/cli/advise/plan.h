@@ -1,13 +1,14 @@
-// Places a keyspace among its users, and says how far their requests travel.
+// Turns a description of some data and its users into a plan for a keyspace.
+//
+// classify() derives a level and a mode from four properties of the data. A kind of data, such as
+// "balances", is only a preset of these. survey() and with_keyspace() then place the keyspace among
+// its users, and the functions at the end say how far their requests travel.
 #pragma once
 
 #include "admin/api/keyspaces.h"
 #include "geo/geography.h"
 
 namespace distkv::cli::advise {
-
-// Derives a level and a mode from four properties of the data. A kind of data is only a preset of
-// these properties.
 
 // Each member is one of the values of its Property, or empty if it is not stated.
 struct Needs {
@@ -39,7 +40,8 @@ struct Choice {
     std::string mode;
     std::string acknowledge;
     std::vector<std::string> reasons;
-    std::vector<std::string> open;  // If there is one, the rest is empty: it needs analysis.
+    // Questions that the user must settle first. If there is one, the other members are empty.
+    std::vector<std::string> open;
 };
 Choice classify(const Needs& needs, std::size_t regions);
 

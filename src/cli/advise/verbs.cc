@@ -133,10 +133,11 @@ std::string figure_text(double value, const std::string& unit) {
                              : fixed_decimals(value, 1) + " " + unit;
 }
 
-// The requests with `ap` would make it too wide. A note tells of them.
+// Leaves out the columns for on_partition=ap, which would make the table too wide. A note below it
+// says how they differ.
 void print_matrix(const Matrix& matrix, const Output& output) {
     const auto is_shown = [&](std::size_t i) { return !matrix.requests[i].ends_with("ap"); };
-    std::vector<Column> columns{{"fault"}, {"client in"}};
+    std::vector<Column> columns{"fault", "client in"};
     for (std::size_t i = 0; i < matrix.requests.size(); ++i) {
         if (is_shown(i)) {
             columns.push_back({matrix.requests[i]});
@@ -162,7 +163,7 @@ void print_advice(const Advice& advice, const Output& output) {
                      : "Needs analysis.";
     output.out << output.paint(verdict, Tone::kBold) << "\n"
                << (advice.command ? "  " + shown(advice.command) + "\n\n" : "\n");
-    Table table({{"what"}, {"formula"}, {"estimate", Align::kRight}, {"measured", Align::kRight}});
+    Table table({"what", "formula", right("estimate"), right("measured")});
     for (const Figure& each : advice.figures) {
         table.row({shown(each.name), shown(each.formula), figure_text(each.estimate, each.unit),
                    each.measured ? figure_text(*each.measured, each.unit) : "-"});
@@ -178,7 +179,8 @@ void print_advice(const Advice& advice, const Output& output) {
     }
 }
 
-// Advice without figures rests on the round trips between its regions.
+// Whether anything in the advice comes from a running cluster. Advice that has no figures does if
+// the round trips between its regions were measured.
 bool rests_on_measurement(const Figures& figures, const Plan& plan, const Measured& measured) {
     if (!figures.empty()) {
         return std::ranges::any_of(figures, [](auto& each) { return each.measured.has_value(); });

@@ -54,18 +54,16 @@ Task<void> use(World& world, const CheckKv& options, Session& session, const Out
 }
 
 void print_verdict_json(const Session& session, const KvHistory::Verdict& verdict,
-                        std::ostream& out) {
+                        const Output& output) {
     using wire::Json;
     const sim::Operations& operations = session.users->operations();
-    out << Json(Json::Object{{"acknowledged", session.acknowledged},
-                             {"refused", operations.definite - session.acknowledged},
-                             {"unknown", operations.unknown},
-                             {"judged", verdict.checked},
-                             {"undecided", verdict.undecided},
-                             {"violations",
-                              Json::Array(verdict.violations.begin(), verdict.violations.end())}})
-               .line()
-        << '\n';
+    output.print_json(Json::Object{
+        {"acknowledged", session.acknowledged},
+        {"refused", operations.definite - session.acknowledged},
+        {"unknown", operations.unknown},
+        {"judged", verdict.checked},
+        {"undecided", verdict.undecided},
+        {"violations", Json::Array(verdict.violations.begin(), verdict.violations.end())}});
 }
 
 void print_text(const Session& session, const KvHistory::Verdict& verdict, const Output& output) {
@@ -103,7 +101,7 @@ Exit run_check_kv(const CheckKv& options, const Output& output) {
     }
     const auto verdict = session.users->history().check(options.skew.count());
     if (output.json) {
-        print_verdict_json(session, verdict, output.out);
+        print_verdict_json(session, verdict, output);
     } else {
         print_text(session, verdict, output);
     }

@@ -38,8 +38,8 @@ Result<void> validate_load(const BenchLoad& options) {
     if (options.size.max > kBytesUnderWayMax / under_way) {
         return fail(Errc::kInvalid,
                     "this many requests of this size do not fit into memory at once; use a --size "
-                    "of up to " +
-                        grouped(kBytesUnderWayMax / under_way) + ", or fewer --clients");
+                    "of up to {}, or fewer --clients",
+                    grouped(kBytesUnderWayMax / under_way));
     }
     return {};
 }
@@ -76,7 +76,8 @@ load::RunOptions run_options(const BenchLoad& options, const Login& login) {
     return run;
 }
 
-// The same clients write every key, in order.
+// Returns the options of the phase before the measurement, in which the same clients write every
+// key once, in order.
 load::RunOptions loading_options(load::RunOptions run) {
     run.workload.recipe = load::parse_recipe("insert=100").value();
     run.workload.operations_max = std::exchange(run.workload.keys, 0);
@@ -84,6 +85,46 @@ load::RunOptions loading_options(load::RunOptions run) {
     run.rate = 0;
     return run;
 }
+
+// Shows the current figures of a load on a terminal, in one line that is redrawn each second.
+class LoadProgress {
+public:
+    LoadProgress(const Output& output, std::string what)
+        : output_(output), what_(std::move(what)) {}
+    ~LoadProgress() { output_.err << (output_.err_terminal ? "\r\x1b[K" : "") << std::flush; }
+    LoadProgress(const LoadProgress&) = delete;
+    LoadProgress& operator=(const LoadProgress&) = delete;
+
+    // Call it once a second, with the totals since the beginning.
+    void show(const load::Tally& tally, Duration since_begin) {
+        if (!output_.err_terminal) {
+            return;
+        }
+        load::Latencies all;
+        for (std::size_t i = 0; i < load::kActions; ++i) {
+            all.add(tally.of(static_cast<load::Action>(i)).latencies);
+        }
+        load::Latencies latest = all;
+        latest.subtract(latencies_);
+        const double seconds = time::to_seconds(since_begin - looked_);
+        const double rate = static_cast<double>(tally.done() - done_) / seconds;
+        const std::uint64_t failed = tally.errors() + tally.unknown();
+        output_.err << "\r\x1b[K" << what_ << ", " << short_text(since_begin) << ": "
+                    << grouped(static_cast<std::uint64_t>(rate)) << " a second, p99 "
+                    << short_text(latest.at_share(0.99))
+                    << (failed > 0 ? ", " + grouped(failed) + " failed" : "") << std::flush;
+        latencies_ = std::move(all);
+        done_ = tally.done();
+        looked_ = since_begin;
+    }
+
+private:
+    const Output& output_;
+    std::string what_;
+    load::Latencies latencies_;  // Up to the last call of show().
+    std::uint64_t done_ = 0;
+    Duration looked_{};
+};
 
 Task<Result<load::Outcome>> run_shown(World& world, load::RunOptions run, std::string what,
                                       const Output& output) {
@@ -112,10 +153,10 @@ Task<Result<LoadReport>> measure(World& world, const BenchLoad& options, Login& 
         }
         if (report.loaded->done < options.keys) {
             const load::Tally& tally = report.loaded->tally;
-            co_return fail(Errc::kRetry, "only " + grouped(report.loaded->done) + " of " +
-                                             grouped(options.keys) + " keys could be loaded; " +
-                                             (tally.first_error().empty() ? report.loaded->trouble
-                                                                          : tally.first_error()));
+            co_return fail(
+                Errc::kRetry, "only {} of {} keys could be loaded; {}",
+                grouped(report.loaded->done), grouped(options.keys),
+                tally.first_error().empty() ? report.loaded->trouble : tally.first_error());
         }
     }
     report.outcome = CO_TRY(co_await run_shown(world, std::move(run), "measuring", output));
@@ -312,11 +353,11 @@ std::vector<Row> rows_of(const BenchLoad& options, const Outcome& outcome) {
 }
 
 void print_rows(const std::vector<Row>& rows, const Output& output) {
-    std::vector<Column> columns = {{"operation"}, {"a second", Align::kRight}};
+    std::vector<Column> columns = {"operation", right("a second")};
     for (const auto& [name, share] : kShares) {
-        columns.push_back({name, Align::kRight});
+        columns.push_back(right(name));
     }
-    columns.push_back({"worst", Align::kRight});
+    columns.push_back(right("worst"));
     Table table(std::move(columns));
     for (const Row& row : rows) {
         std::vector<Cell> cells = {std::string(row.name),
@@ -434,36 +475,6 @@ void print_load(const LoadReport& report, const Output& output) {
                << " % of a core\n";
     print_troubles(report, output);
     output.out << std::flush;
-}
-
-LoadProgress::~LoadProgress() {
-    if (output_.err_terminal) {
-        output_.err << "\r\x1b[K" << std::flush;
-    }
-}
-
-void LoadProgress::show(const load::Tally& tally, Duration since_begin) {
-    if (!output_.err_terminal) {
-        return;
-    }
-    load::Latencies all;
-    for (std::size_t i = 0; i < load::kActions; ++i) {
-        all.add(tally.of(static_cast<load::Action>(i)).latencies);
-    }
-    load::Latencies latest = all;
-    latest.subtract(latencies_);
-    const double seconds = time::to_seconds(since_begin - looked_);
-    const double rate = static_cast<double>(tally.done() - done_) / seconds;
-    output_.err << "\r\x1b[K" << what_ << ", " << short_text(since_begin) << ": "
-                << grouped(static_cast<std::uint64_t>(rate)) << " a second, p99 "
-                << short_text(latest.at_share(0.99));
-    if (const std::uint64_t failed = tally.errors() + tally.unknown(); failed > 0) {
-        output_.err << ", " << grouped(failed) << " failed";
-    }
-    output_.err << std::flush;
-    latencies_ = std::move(all);
-    done_ = tally.done();
-    looked_ = since_begin;
 }
 
 }  // namespace distkv::cli

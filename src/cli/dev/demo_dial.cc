@@ -41,12 +41,8 @@ struct DialTables {
 };
 
 void print_dial(const std::vector<DialRow>& rows, const Output& output) {
-    Table table({{"asked for"},
-                 {"reached"},
-                 {"answered by"},
-                 {"latency", Align::kRight},
-                 {"age at most", Align::kRight},
-                 {"writes behind", Align::kRight}});
+    Table table({"asked for", "reached", "answered by", right("latency"), right("age at most"),
+                 right("writes behind")});
     for (const DialRow& row : rows) {
         if (!row.reached) {
             table.row({row.asked, "no answer", "", "", "", ""});

@@ -41,8 +41,8 @@ private:
     bool temporary_ = false;
 };
 
-// Signals are heard apart from the cluster's nodes, because any of those may be killed. This stays
-// after the first signal: a second one ends the nodes without waiting.
+// Starts a node whose only job is to hear signals, since any node of the cluster may be killed by a
+// fault. It outlives the first signal, so that a second one can end the others without waiting.
 Result<std::unique_ptr<os::Node>> hear_signals(os::StopGroup& together) {
     auto hearer = TRY(os::Node::make({.node = {1},
                                       .stop_on_signals = true,

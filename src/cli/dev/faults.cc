@@ -61,9 +61,8 @@ Result<DevFaults::Wanted> DevFaults::understand(const Fault& wanted) const {
     Wanted understood{.fault = kind->name, .regions = {}};
     for (const std::string& called : wanted.regions) {
         if (index_of(called) == regions_.size()) {
-            return fail(Errc::kInvalid, "there is no region " + in_quotes(called) +
-                                            " here; use one of " +
-                                            admin::plain_text(admin::to_json(regions_)));
+            return fail(Errc::kInvalid, "there is no region {} here; use one of {}",
+                        in_quotes(called), admin::plain_text(admin::to_json(regions_)));
         }
         if (!understood.regions.insert(index_of(called)).second) {
             return fail(Errc::kInvalid, in_quotes(called) + " is named twice");
@@ -98,8 +97,8 @@ Result<void> DevFaults::kill(Region region, std::string_view asked_in) {
     if (name == asked_in) {
         return fail(
             Errc::kRedirect,
-            "a node of " + name +
-                " cannot kill its own region; use the planet's HTTP port (8009 by default)");
+            "a node of {} cannot kill its own region; use the planet's HTTP port (8009 by default)",
+            name);
     }
     power_.kill(name);
     dead_.at(region) = true;
@@ -212,7 +211,8 @@ std::function<Duration()> DevFaults::clock_of(const node::Settings& node) const 
 Task<void> DevFaults::strike_disk(const node::Settings& node, node::Running& running) const {
     World& world = running.world;
     const Region region = index_of(node.region);
-    // The thread that syncs files waits until this is destroyed, which the node's death also does.
+    // A disk hangs because its thread for syncs is given a job that waits for this promise.
+    // Destroying the promise ends the wait, so the thread is also freed if the node is killed.
     std::optional<std::promise<void>> hang;
     for (; region < regions_.size() && !world.stopping();
          co_await world.sleep_aligned(kLookAtDiskEvery)) {

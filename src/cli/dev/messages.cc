@@ -35,9 +35,9 @@ std::vector<const Settings*> proxies_of(const std::vector<Settings>& nodes) {
 
 void print_dev_regions(const DevPlan& plan, const std::vector<const Settings*>& proxies,
                        const Output& output) {
-    std::vector<Column> columns{{"region"}, {"city"}, {"Redis clients"}, {"HTTP"}};
+    std::vector<Column> columns{"region", "city", "Redis clients", "HTTP"};
     for (const Settings* proxy : proxies) {
-        columns.push_back({"to " + proxy->region, Align::kRight});
+        columns.push_back(right("to " + proxy->region));
     }
     Table table(std::move(columns));
     for (const Settings* proxy : proxies) {
@@ -243,7 +243,8 @@ public:
         }
     }
 
-    // Stays with one node as long as that knows the truth.
+    // Asks the same node for as long as it answers and reaches a majority of the directory, and
+    // then moves on to the next. The first answer is not printed, since it is no change.
     Task<void> follow(const DevPlan& plan) {
         std::optional<Facts> known;
         for (std::size_t node = 0;; co_await world_.sleep_for(kLookAtClusterEvery)) {

@@ -1,4 +1,5 @@
-// What `distkv dev` prints: a welcome once it serves, and then a line for each change.
+// What `distkv dev` tells people and scripts: a welcome and a file once it serves, and then a line
+// for each change.
 #pragma once
 
 #include "cli/dev/faults.h"
@@ -8,8 +9,6 @@
 #include "time/instant.h"
 
 namespace distkv::cli {
-
-// What `distkv dev` says once it serves: to people, and to scripts.
 
 // Prints where the nodes are, how far apart, and commands to begin with.
 void welcome(const DevPlan& plan, const std::string& data, Duration took, bool is_new,
@@ -32,10 +31,9 @@ private:
     std::string path_;
 };
 
-// What `distkv dev` prints while it runs: faults, regions that fall silent and return, failovers,
-// and changes of the home or the protection of a keyspace.
+// Prints a line for each change, until the process is asked to stop: faults, regions that fall
+// silent and return, failovers, and a new home or protection of a keyspace.
 
-// Prints a line for each change, until the process is asked to stop.
 Result<void> tell_news(const DevPlan& plan, const DevFaults& faults, os::StopGroup& together,
                        const Output& output);
 

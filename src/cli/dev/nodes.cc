@@ -74,7 +74,8 @@ Task<Result<void>> DevNodes::crash(World& world, std::size_t number) {
 
 Task<Result<void>> DevNodes::await_turn(World& world, Change change) {
     auto outcome = in_turn(std::move(change));
-    // The other thread cannot wake this node, which may be dead by then.
+    // This polls instead of being woken, because the node that waits may be dead by the time the
+    // other thread has finished.
     while (outcome.wait_for(0s) != std::future_status::ready) {
         co_await world.sleep_for(2ms);
     }
@@ -191,7 +192,8 @@ std::optional<Entry> of_default(const std::vector<Entry>& all, std::string Entry
     return found == all.end() ? std::nullopt : std::optional(*found);
 }
 
-// A planet that starts again is as its users left it: async perhaps, paused, or in fewer regions.
+// Checks that the default keyspace is as safe as its settings allow. A planet that starts again
+// keeps what its users have changed, so it may rightly be async, paused, or in fewer regions.
 Task<Result<void>> check_planet(const AdminClient& client, const DevPlan& wanted) {
     using enum admin::SafetyState;
     const auto cluster = CO_TRY(co_await client.ask(admin::kClusterStatus));
@@ -233,7 +235,7 @@ Task<Result<void>> check_node(const AdminClient& client, const AdminClient& shar
 // Repeats `attempt` until it succeeds or the planet's time to start is over. On a slow machine a
 // request may time out and still take effect, so `attempt` must be idempotent.
 Task<Result<void>> until_done(World& world, std::function<Task<Result<void>>()> attempt) {
-    const time::Budget budget = time::Budget::starting(world.mono_now(), kReadyWithin);
+    const time::Budget budget = world.budget(kReadyWithin);
     Result<void> outcome = co_await attempt();
     while (!outcome && !budget.spent(world.mono_now())) {
         co_await world.sleep_for(kAskIfReadyEvery);
@@ -262,7 +264,8 @@ Task<Result<void>> await_nodes(World& world, const DevPlan& plan) {
     co_return outcome;
 }
 
-// Only the planet's own keyspaces count. One that a user has left broken must not keep it down.
+// Checks that the settings of the planet's own keyspaces are in force everywhere. Other keyspaces
+// do not count: one that a user has left broken must not keep the planet from starting.
 Task<Result<void>> check_in_force(const AdminClient& client) {
     const auto list = CO_TRY(co_await client.ask(admin::kListKeyspaces, {.rpo = false}));
     for (const admin::KeyspaceInfo& each : list.keyspaces) {

@@ -76,10 +76,11 @@ private:
     std::unique_ptr<os::Node> node_;  // Declared last, so it ends before the members it uses.
 };
 
-// When `distkv dev` is ready. Every node serves. On a planet, each region also serves the
-// planet's own keyspaces, and the others would take over if the home of the default one died.
-
-// Polls over HTTP, as any client would. If it takes minutes, the error says what is missing.
+// Waits until `distkv dev` is ready, which is when every node serves. On a planet, each region must
+// also serve the planet's own keyspaces, and another region must be able to take over if the home
+// of the default keyspace dies.
+//
+// It polls over HTTP, as any client would. If that takes minutes, the error says what is missing.
 Result<void> wait_until_ready(const DevPlan& plan, os::StopGroup& together, bool is_new);
 
 }  // namespace distkv::cli

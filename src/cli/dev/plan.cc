@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::uint64_t kPeerPortsAbove = 10'000;  // Above the RESP port, like Redis Cluster's bus.
 constexpr std::uint64_t kClusterPortsAbove = 100;  // For clients that know Redis Cluster.
-constexpr std::uint64_t kPlanetNodesMax =
-    15;  // They share the memory and the files of one process.
+// The nodes of a planet share the memory and the open files of one process.
+constexpr std::uint64_t kPlanetNodesMax = 15;
 constexpr std::string_view kHere = "127.0.0.1";
 constexpr std::string_view kLocalRegion = "local";  // The region of a plain cluster.
 
@@ -137,9 +137,9 @@ std::string trouble_with_ports(const Dev& options) {
 
 Result<void> take_layout(Dev& asked) {
     if (std::error_code missing; std::filesystem::is_directory(asked.file, missing)) {
-        return fail(Errc::kInvalid, asked.file +
-                                        " is a folder, not a scenario's file; to keep the "
-                                        "data there, use --data");
+        return fail(Errc::kInvalid,
+                    "{} is a folder, not a scenario's file; to keep the data there, use --data",
+                    asked.file);
     }
     asked.layout = TRY(layout_in(asked.file));
     if (asked.nodes > 0 || asked.layout.regions.size() < 2) {
@@ -153,7 +153,8 @@ Result<void> take_layout(Dev& asked) {
     return {};
 }
 
-// The nodes of another planet would be missed, and a new first node would found a second cluster.
+// Refuses a data directory that holds the nodes of a planet with other regions. They would not be
+// started, and a new first node would found a second cluster beside them.
 Result<void> check_fits(const Dev& options) {
     if (nodes_in_all(options) > kPlanetNodesMax) {
         return fail(Errc::kInvalid, "a planet has at most 15 nodes; use --nodes-per-region 1");
@@ -185,10 +186,11 @@ Result<Dev> settle(Dev asked) {
                     "use only one of them");
     }
     if ((asked.nodes > 0 && in_regions > 0) || (asked.nodes_per_region > 0 && in_one > 0)) {
-        return fail(Errc::kInvalid, asked.data + " has a cluster in " +
-                                        (in_one > 0 ? "one region; without --nodes-per-region"
-                                                    : "several regions; without --nodes") +
-                                        " it starts again; use another --data for a new one");
+        return fail(Errc::kInvalid,
+                    "{} has a cluster in {} it starts again; use another --data for a new one",
+                    asked.data,
+                    in_one > 0 ? "one region; without --nodes-per-region"
+                               : "several regions; without --nodes");
     }
     const std::uint64_t regions = asked.layout.regions.size();
     const bool planet = asked.nodes == 0 && in_one == 0;
@@ -197,7 +199,8 @@ Result<Dev> settle(Dev asked) {
     if (said == 0) {
         said = std::max<std::uint64_t>(there, 1);
     }
-    // A majority of the existing nodes is needed again, and the user will want all of them.
+    // Fewer nodes than the directory has could lack a majority, and would leave the others' data
+    // unused.
     if (said < there) {
         return fail(Errc::kInvalid,
 

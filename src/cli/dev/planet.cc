@@ -90,16 +90,13 @@ void add_planet_verbs(AdminVerbs& verbs) {
               {"us-east eu-west", "asia-pac"});
     add("slow", "Add latency between two regions")
         .required()
-        .option(other, options.other, "The other end")
-        .required()
-        .option(by, options.by, "The time added to a round trip; 0ms: none")
-        .required()
+        .required(other, options.other, "The other end")
+        .required(by, options.by, "The time added to a round trip; 0ms: none")
         .help("The time comes on top of the usual round trip. `planet heal` ends it.",
               {"us-east asia-pac 300ms"});
     add("skew", "Set the clocks of a region ahead or behind")
         .required()
-        .option(by, options.by, "How far ahead; -2s: behind")
-        .required()
+        .required(by, options.by, "How far ahead; -2s: behind")
         .help("`cluster status` shows the nodes that notice it. `planet heal` ends it.",
               {"eu-west 2s", "eu-west -2s"});
     add("disk-full", "Leave the disks of a region no room")

@@ -52,12 +52,11 @@ Result<std::vector<wal::SegmentBytes>> read_segments(const std::string& director
 }
 
 std::string ranges_text(const std::vector<wal::IndexRange>& ranges) {
-    std::string text;
-    for (const auto& range : ranges) {
-        text += (text.empty() ? "" : ", ") + std::to_string(range.first) +
-                (range.last == range.first ? "" : " to " + std::to_string(range.last));
-    }
-    return text;
+    const auto text_of = [](const wal::IndexRange& it) {
+        return it.last == it.first ? std::to_string(it.first)
+                                   : fmt::format("{} to {}", it.first, it.last);
+    };
+    return joined(ranges | std::views::transform(text_of), ", ");
 }
 
 bool is_damaged(const Inspection& found) {
@@ -68,12 +67,8 @@ bool is_damaged(const Inspection& found) {
 }
 
 void print_groups(const Inspection& found, const Output& output) {
-    Table table({{"group", Align::kRight},
-                 {"first", Align::kRight},
-                 {"last", Align::kRight},
-                 {"term", Align::kRight},
-                 {"vote", Align::kRight},
-                 {"missing"}});
+    Table table(
+        {right("group"), right("first"), right("last"), right("term"), right("vote"), "missing"});
     for (const auto& [id, group] : found.groups) {
         std::string missing = ranges_text(group.holes());
         if (group.promises_lost()) {
@@ -173,7 +168,7 @@ Json record_json(const wal::Scanner::Found& found) {
 Result<Exit> run_log_verify(const LogQuestion& question, const Output& output) {
     const Inspection found = TRY(look(question, output, [](const auto& /*record*/) {}));
     if (output.json) {
-        output.out << inspection_json(found).line() << '\n';
+        output.print_json(inspection_json(found));
     } else {
         print_groups(found, output);
         print_verdict(found, output);
@@ -181,14 +176,15 @@ Result<Exit> run_log_verify(const LogQuestion& question, const Output& output) {
     return is_damaged(found) ? Exit::kRefused : Exit::kFine;
 }
 
-// A line a record, in the order of the log; bodies are the users' data, and stay out.
+// Prints a line for each record, in the order of the log. The bodies of records are the users'
+// data, so only their sizes are shown.
 Result<Exit> run_log_dump(const LogQuestion& question, const Output& output) {
     const Inspection found = TRY(look(question, output, [&](const wal::Scanner::Found& each) {
         if (question.group && *question.group != each.record.group.value) {
             return;
         }
         if (output.json) {
-            output.out << record_json(each).line() << '\n';
+            output.print_json(record_json(each));
             return;
         }
         output.out << to_string(each.at) << ": group " << to_string(each.record.group) << ' '
@@ -196,7 +192,7 @@ Result<Exit> run_log_dump(const LogQuestion& question, const Output& output) {
                    << each.record.term << ", " << each.record.body.size() << " bytes\n";
     }));
     if (output.json) {
-        output.out << inspection_json(found).line() << '\n';
+        output.print_json(inspection_json(found));
     } else {
         print_verdict(found, output);
     }
@@ -234,13 +230,13 @@ std::vector<std::string> wrong_rows(const std::string& directory) {
     }
     std::vector<std::string> wrong = inspection->problems();
     if (inspection->problems_found() > wrong.size()) {
-        wrong.push_back("and " + std::to_string(inspection->problems_found() - wrong.size()) +
-                        " more");
+        wrong.push_back(fmt::format("and {} more", inspection->problems_found() - wrong.size()));
     }
     return wrong;
 }
 
-// A group has two spaces.
+// Returns the group that owns a space. Each group has two spaces, which differ in a bit above its
+// id.
 std::uint64_t group_of(std::uint64_t space) {
     return (space - model::kSharedSpaceIdMax) & model::kGroupIdMax;
 }
@@ -252,12 +248,8 @@ std::string owner_of(std::uint64_t space) {
 }
 
 void print_census(const storage::Inspection& inspection, const Output& output) {
-    Table table({{"of", Align::kLeft},
-                 {"keys", Align::kRight},
-                 {"values", Align::kRight},
-                 {"versions", Align::kRight},
-                 {"gone", Align::kRight},
-                 {"bytes", Align::kRight}});
+    Table table(
+        {"of", right("keys"), right("values"), right("versions"), right("gone"), right("bytes")});
     for (const auto& [id, census] : inspection.spaces()) {
         table.row({owner_of(id), std::to_string(census.keys), std::to_string(census.cells),
                    std::to_string(census.versions), std::to_string(census.gone),
@@ -277,13 +269,13 @@ Json census_json(const storage::Inspection& inspection) {
     Json::Array spaces;
     for (const auto& [id, census] : inspection.spaces()) {
         const bool shared = id <= model::kSharedSpaceIdMax;
-        spaces.push_back(
-            Json(Json::Object{{shared ? "keyspace" : "group", shared ? id : group_of(id)},
-                              {"keys", census.keys},
-                              {"cells", census.cells},
-                              {"versions", census.versions},
-                              {"gone", census.gone},
-                              {"bytes", census.bytes}}));
+        spaces.emplace_back(
+            Json::Object{{shared ? "keyspace" : "group", shared ? id : group_of(id)},
+                         {"keys", census.keys},
+                         {"cells", census.cells},
+                         {"versions", census.versions},
+                         {"gone", census.gone},
+                         {"bytes", census.bytes}});
     }
     return Json(std::move(spaces));
 }
@@ -297,20 +289,16 @@ Result<Exit> run_store_verify(const StoreQuestion& question, const Output& outpu
         wrong = wrong_rows(question.directory);
     }
     if (output.json) {
-        output.out << Json(Json::Object{{"whole", wrong.empty()},
-                                        {"damage", Json::Array(wrong.begin(), wrong.end())}})
-                          .line()
-                   << '\n';
+        output.print_json(Json::Object{{"whole", wrong.empty()},
+                                       {"damage", Json::Array(wrong.begin(), wrong.end())}});
     } else {
         for (const std::string& each : wrong) {
             output.out << output.paint("damaged: ", Tone::kBad) << printable(each) << '\n';
         }
-        output.out << output.paint(
-                          wrong.empty()
-                              ? "the store is intact"
-                              : "the store is damaged; a replica is rebuilt from its peers",
-                          wrong.empty() ? Tone::kGood : Tone::kBad)
-                   << '\n';
+        const char* const verdict =
+            wrong.empty() ? "the store is intact"
+                          : "the store is damaged; a replica is rebuilt from its peers";
+        output.out << output.paint(verdict, wrong.empty() ? Tone::kGood : Tone::kBad) << '\n';
     }
     return wrong.empty() ? Exit::kFine : Exit::kRefused;
 }
@@ -326,11 +314,9 @@ Result<Exit> run_store_stats(const StoreQuestion& question, const Output& output
         return complain(output, Exit::kRefused, inspection.error().detail);
     }
     if (output.json) {
-        output.out << Json(Json::Object{{"stats", *text},
-                                        {"keyspaces", census_json(*inspection)},
-                                        {"unreadable_rows", inspection->problems_found()}})
-                          .line()
-                   << '\n';
+        output.print_json(Json::Object{{"stats", *text},
+                                       {"keyspaces", census_json(*inspection)},
+                                       {"unreadable_rows", inspection->problems_found()}});
     } else {
         output.out << *text << (text->ends_with('\n') ? "" : "\n");
         print_census(*inspection, output);

@@ -1,13 +1,12 @@
-// The verbs that read the data directory of a stopped node.
+// The verbs that read the data directory of a stopped node. They change nothing, and report a
+// damaged directory instead of failing on it.
 #pragma once
 
 #include "cli/output.h"
 
 namespace distkv::cli {
 
-// `distkv log verify` and `distkv log dump`: inspect the shared log of a stopped node. They change
-// nothing, and report a damaged directory instead of failing on it.
-
+// For `distkv log verify` and `distkv log dump`.
 struct LogQuestion {
     std::string directory;               // A node's data directory, or the log's own.
     std::optional<std::uint64_t> group;  // For dump: only this group.
@@ -17,9 +16,7 @@ struct LogQuestion {
 Result<Exit> run_log_verify(const LogQuestion& question, const Output& output);
 Result<Exit> run_log_dump(const LogQuestion& question, const Output& output);
 
-// `distkv store verify` and `distkv store stats`: inspect the store of a stopped node. They change
-// nothing, and report a damaged directory instead of failing on it.
-
+// For `distkv store verify` and `distkv store stats`.
 struct StoreQuestion {
     std::string directory;  // The store's own directory.
 };

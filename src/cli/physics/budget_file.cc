@@ -168,9 +168,11 @@ Result<std::string> find_root(const Nodes& nodes) {
                                 ", which is not in the file; add it as [services.NAME]");
             }
             if (!called.insert(callee).second) {
-                return fail(Errc::kInvalid, "service " + in_quotes(callee) +
-                                                " is called from two places; in a tree each is "
-                                                "called once: give the second a name of its own");
+                return fail(
+                    Errc::kInvalid,
+                    "service {} is called from two places; in a tree each is called once: give "
+                    "the second a name of its own",
+                    in_quotes(callee));
             }
         }
     }

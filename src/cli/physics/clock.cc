@@ -31,9 +31,7 @@ struct ClockAnswer {
 };
 
 ClockAnswer judge(const ClockQuestion& question, const MachineClock& machine) {
-    time::EpsilonOptions options;
-    options.limit = question.limit;
-    options.declared = question.declared;
+    const time::EpsilonOptions options{.limit = question.limit, .declared = question.declared};
     ClockAnswer answer{time::judge_sources(machine.readings, options, machine.mono, machine.wall),
                        fail(Errc::kRetry, "")};
     answer.epsilon = answer.verdict.epsilon
@@ -43,7 +41,7 @@ ClockAnswer judge(const ClockQuestion& question, const MachineClock& machine) {
 }
 
 void print_sources(const ClockAnswer& answer, const Output& output) {
-    Table table({{"source"}, {"trusted"}, {"why"}});
+    Table table({"source", "trusted", "why"});
     for (const time::SourceVerdict& source : answer.verdict.sources) {
         table.row({std::string(time::name_of(source.source)),
                    {source.trusted ? "yes" : "no", source.trusted ? Tone::kGood : Tone::kFaint},
@@ -97,7 +95,7 @@ Json json_of(const ClockAnswer& answer, const MachineClock& machine) {
 Exit show_clock(const ClockQuestion& question, const MachineClock& machine, const Output& output) {
     const ClockAnswer answer = judge(question, machine);
     if (output.json) {
-        output.out << json_of(answer, machine).line() << '\n';
+        output.print_json(json_of(answer, machine));
     } else {
         print_sources(answer, output);
         print_reading(answer, machine, output);

@@ -50,9 +50,8 @@ std::string meant_verb(const std::string& word) {
 
 Result<std::vector<Region>> parse_regions(const std::vector<std::string>& places) {
     if (places.size() < 2 || places.size() > kPlacesMax) {
-        return fail(Errc::kInvalid, std::to_string(places.size()) +
-                                        (places.size() == 1 ? " place" : " places") +
-                                        "; name 2 to 64, like us-east eu-west asia-pac");
+        return fail(Errc::kInvalid, "{} place{}; name 2 to 64, like us-east eu-west asia-pac",
+                    places.size(), places.size() == 1 ? "" : "s");
     }
     std::vector<Region> regions;
     for (const std::string& place : places) {
@@ -69,7 +68,8 @@ Result<std::vector<Region>> parse_regions(const std::vector<std::string>& places
     return regions;
 }
 
-// The dash may stand inside a name too: the split that gives two known places is meant.
+// Parses "us-east-eu-west". Names may contain dashes too, so it tries each dash until both sides
+// are places of the graph.
 Result<geo::RegionPair> pair_named(std::string_view word, const geo::RouteGraph& graph) {
     for (std::size_t dash = word.find('-'); dash != std::string_view::npos;
          dash = word.find('-', dash + 1)) {
@@ -118,7 +118,7 @@ std::string way(const geo::Path& path) {
 }
 
 void print_places(const std::vector<Region>& regions, const Output& output) {
-    Table table({{"place"}, {"city"}, {"latitude, longitude"}});
+    Table table({"place", "city", "latitude, longitude"});
     for (const Region& region : regions) {
         table.row({region.name, region.city, geo::to_string(region.at)});
     }
@@ -127,12 +127,8 @@ void print_places(const std::vector<Region>& regions, const Output& output) {
 }
 
 void print_distances(const std::vector<Pair>& pairs, const Output& output) {
-    Table table({{"between"},
-                 {"distance", Align::kRight},
-                 {"light, one way", Align::kRight},
-                 {"light, both ways", Align::kRight},
-                 {"expected round trip", Align::kRight},
-                 {"slowest percent", Align::kRight}});
+    Table table({"between", right("distance"), right("light, one way"), right("light, both ways"),
+                 right("expected round trip"), right("slowest percent")});
     for (const Pair& pair : pairs) {
         const Duration floor = geo::light_floor(pair.metres);
         const bool connected = pair.path.has_value();
@@ -156,12 +152,8 @@ std::vector<Cell> timeout_cells(std::string name, const time::Timeouts& timeouts
 
 void print_timeouts(const std::vector<Pair>& pairs, const geo::RouteGraph& graph,
                     const Output& output) {
-    Table table({{"suggested for"},
-                 {"heartbeat", Align::kRight},
-                 {"RPC deadline", Align::kRight},
-                 {"election timeout", Align::kRight},
-                 {"failover", Align::kRight},
-                 {"partition suspected", Align::kRight}});
+    Table table({"suggested for", right("heartbeat"), right("RPC deadline"),
+                 right("election timeout"), right("failover"), right("partition suspected")});
     for (const Pair& pair : pairs) {
         if (pair.path) {
             table.row(timeout_cells(pair.a.name + " - " + pair.b.name, pair.timeouts));
@@ -189,8 +181,7 @@ void print_cut(const geo::CutReport& cut, const Output& output) {
                << output.paint("If the link " + cut.link.a + " - " + cut.link.b + " is cut:",
                                Tone::kBold)
                << '\n';
-    Table table(
-        {{"between"}, {"round trip", Align::kRight}, {"then", Align::kRight}, {"by way of"}});
+    Table table({"between", right("round trip"), right("then"), "by way of"});
     for (const geo::Rerouted& changed : cut.rerouted) {
         table.row({changed.pair.a + " - " + changed.pair.b, short_text(2 * changed.before.one_way),
                    changed.after ? Cell(short_text(2 * changed.after->one_way), Tone::kWarn)
@@ -291,12 +282,10 @@ void print_json(const Answer& answer, const std::vector<Pair>& pairs, const Outp
         cuts.emplace_back(cut_json(cut));
     }
     const auto all = answer.graph.timeouts();
-    output.out << Json(Json::Object{{"pairs", std::move(list)},
-                                    {"diameter", path_json(answer.graph.diameter())},
-                                    {"timeouts", all ? timeouts_json(*all) : Json()},
-                                    {"cuts", std::move(cuts)}})
-                      .line()
-               << '\n';
+    output.print_json(Json::Object{{"pairs", std::move(list)},
+                                   {"diameter", path_json(answer.graph.diameter())},
+                                   {"timeouts", all ? timeouts_json(*all) : Json()},
+                                   {"cuts", std::move(cuts)}});
 }
 
 }  // namespace
@@ -347,23 +336,19 @@ std::string meaning(const geo::ConeVerdict& verdict) {
     if (verdict.cone == geo::Cone::kUnknown) {
         return "the times are not known well enough to say";
     }
-    return verdict.first == 0
-               ? "one may have influenced the other, which came first is not known"
-               : std::string("the ") + (verdict.first < 0 ? "first" : "second") +
-                     " may have influenced the " + (verdict.first < 0 ? "second" : "first");
-}
-
-Tone tone_of_cone(geo::Cone cone) {
-    return cone == geo::Cone::kUnknown ? Tone::kWarn : Tone::kGood;
+    return verdict.first == 0  ? "one may have influenced the other, which came first is not known"
+           : verdict.first < 0 ? "the first may have influenced the second"
+                               : "the second may have influenced the first";
 }
 
 void print(const NamedEvent& a, const NamedEvent& b, const geo::ConeVerdict& verdict,
            const Output& output) {
-    Table table({{"event"}, {"place"}, {"earliest"}, {"latest"}});
+    Table table({"event", "place", "earliest", "latest"});
     for (const auto& [name, named] : {std::pair("first", &a), std::pair("second", &b)}) {
         table.row({name, named->place, time::to_string(named->event.when.earliest),
                    time::to_string(named->event.when.latest)});
     }
+    const Tone tone = verdict.cone == geo::Cone::kUnknown ? Tone::kWarn : Tone::kGood;
     table.print(output);
     output.out << "\ndistance  " << kilometres(verdict.distance_metres) << "\nlight     "
                << short_text(verdict.light) << " in fibre\napart     "
@@ -371,20 +356,18 @@ void print(const NamedEvent& a, const NamedEvent& b, const geo::ConeVerdict& ver
                << "\n\n"
                << verdict.arithmetic << '\n'
                << output.paint("verdict   ", Tone::kBold)
-               << output.paint(geo::name_of(verdict.cone), tone_of_cone(verdict.cone)) << ": "
-               << meaning(verdict) << '\n';
+               << output.paint(geo::name_of(verdict.cone), tone) << ": " << meaning(verdict)
+               << '\n';
 }
 
 void print_cone_json(const geo::ConeVerdict& verdict, const Output& output) {
-    output.out << Json(Json::Object{{"verdict", geo::name_of(verdict.cone)},
-                                    {"first", std::int64_t{verdict.first}},
-                                    {"kilometres", verdict.distance_metres / 1000},
-                                    {"light_ms", time::to_millis(verdict.light)},
-                                    {"apart_min_ms", time::to_millis(verdict.apart_min)},
-                                    {"apart_max_ms", time::to_millis(verdict.apart_max)},
-                                    {"arithmetic", verdict.arithmetic}})
-                      .line()
-               << '\n';
+    output.print_json(Json::Object{{"verdict", geo::name_of(verdict.cone)},
+                                   {"first", std::int64_t{verdict.first}},
+                                   {"kilometres", verdict.distance_metres / 1000},
+                                   {"light_ms", time::to_millis(verdict.light)},
+                                   {"apart_min_ms", time::to_millis(verdict.apart_min)},
+                                   {"apart_max_ms", time::to_millis(verdict.apart_max)},
+                                   {"arithmetic", verdict.arithmetic}});
 }
 
 }  // namespace
@@ -420,27 +403,13 @@ Result<Exit> run_cone(const PhysicsCone& options, const Output& output) {
 namespace {
 
 Tone tone_of(geo::Compliance compliance) {
-    switch (compliance) {
-        case geo::Compliance::kCompliant:
-            return Tone::kGood;
-        case geo::Compliance::kTight:
-            return Tone::kWarn;
-        case geo::Compliance::kImpossible:
-            return Tone::kBad;
-    }
-    return Tone::kPlain;
+    using enum geo::Compliance;
+    return compliance == kCompliant ? Tone::kGood : compliance == kTight ? Tone::kWarn : Tone::kBad;
 }
 
 void print_table(const geo::ServiceTreeReport& report, const Output& output) {
-    Table table({{"service"},
-                 {"region"},
-                 {"floor", Align::kRight},
-                 {"processing", Align::kRight},
-                 {"calls", Align::kRight},
-                 {"required", Align::kRight},
-                 {"buffer", Align::kRight},
-                 {"timeout", Align::kRight},
-                 {"verdict"}});
+    Table table({"service", "region", right("floor"), right("processing"), right("calls"),
+                 right("required"), right("buffer"), right("timeout"), "verdict"});
     for (const geo::ServiceRow& row : report.rows) {
         table.row({std::string(2 * row.depth, ' ') + printable(row.name),
                    printable(row.region),
@@ -475,10 +444,8 @@ void print_budget_json(const geo::ServiceTreeReport& report, const Output& outpu
                                        {"verdict", geo::name_of(row.compliance)},
                                        {"why", printable(row.why)}});
     }
-    output.out << Json(Json::Object{{"verdict", geo::name_of(report.compliance)},
-                                    {"services", std::move(rows)}})
-                      .line()
-               << '\n';
+    output.print_json(
+        Json::Object{{"verdict", geo::name_of(report.compliance)}, {"services", std::move(rows)}});
 }
 
 }  // namespace

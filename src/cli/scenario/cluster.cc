@@ -62,7 +62,8 @@ public:
     // It is random, so the keyspaces of this run cannot be those of a user, or of another run.
     const std::string suffix = fmt::format("-{:010x}", world().rng().next() >> 24U);
 
-    // A change that was abandoned might take effect after the clean-up, so each is awaited.
+    // A run that is interrupted stops only when no change of the cluster is under way. A change
+    // that was abandoned could take effect after the clean-up.
     [[nodiscard]] bool must_stop() { return world().stopping() && changes_ == 0; }
 
     [[nodiscard]] bool is_shared() const override { return true; }

@@ -79,7 +79,8 @@ private:
         return {};
     }
 
-    // Real nodes may know a place by another of its names, and then that one counts.
+    // If the scenario is to play on running nodes, its places must be their regions. The nodes may
+    // call a place by another of its names, and the layout then uses theirs.
     Result<void> take_places(const std::vector<std::string>& places) {
         TRY(demand(places.size() <= kOwnPlacesMax && !(places.empty() && venue_.regions.empty()),
                    "name 1 to 12"));

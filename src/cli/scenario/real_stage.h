@@ -6,7 +6,8 @@
 
 namespace distkv::cli {
 
-// One thread cannot wake a node of another, which may be dead by then. Nor can a script.
+// How often a run is polled. It cannot wake those who wait for it: they are nodes on other threads,
+// which may be dead by then. Nor can a script of faults wake the run.
 inline constexpr Duration kLookAtRunEvery = std::chrono::milliseconds(50);
 
 class RealStage : public play::Stage {

@@ -166,7 +166,7 @@ Result<Exit> run_scenario(const ScenarioOptions& options, const Output& output) 
 }
 
 void print_scenario_list(const ScenarioList& list, const Output& output) {
-    Table table({{"scenario"}, {"what happens"}});
+    Table table({"scenario", "what happens"});
     for (const ScenarioSummary& scenario : list.scenarios) {
         table.row({scenario.name, scenario.summary});
     }
@@ -213,7 +213,7 @@ void add_scenario_verbs(Verb program) {
         "Try:\n  distkv scenario run prime-day\n  distkv scenario run split-brain --seed 7\n"
         "  distkv scenario run prime-day --dev\n  distkv scenario run mine.toml --json\n"
         "  distkv scenario run prime-day --cluster --at https://db1:8009 --faults faults.sh");
-    run.option({"name", "NAME"}, into.name, "A scenario, or a file that ends in .toml").required();
+    run.required({"name", "NAME"}, into.name, "A scenario, or a file that ends in .toml");
     run.option({"--seed", "N"}, into.seed, "The seed of the simulator (default 1)");
     run.flag("--dev", into.dev, "Play on a running `distkv dev`, in real time");
     run.flag("--cluster", into.cluster, "Play against a real cluster, in keyspaces of its own");

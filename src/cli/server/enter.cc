@@ -20,7 +20,9 @@ namespace {
 
 // A placeholder id, until the node has learned its own.
 constexpr NodeId kNobodyYet{1};
-constexpr Duration kJoinsFor = 24h;  // By then its operator may have forgotten it.
+// A node gives up joining after this long, so that one which its operator has forgotten does not
+// join much later.
+constexpr Duration kJoinsFor = 24h;
 
 using Entered = Result<std::optional<Identity>>;
 
@@ -64,7 +66,7 @@ Task<Result<Identity>> become_member(World& world, const Settings& settings, Ide
         .peers_speak_tls = settings.peers_speak_tls(),
         .needs_authority = settings.makes_its_certificate() && settings.tls_ca_key.empty()};
     const std::vector<std::string> endpoints = join_endpoints(settings);
-    const time::Budget budget = time::Budget::starting(world.mono_now(), kJoinsFor);
+    const time::Budget budget = world.budget(kJoinsFor);
     node::Admitted admitted = CO_TRY(co_await node::ask_to_join(world, endpoints, ask, budget));
     const node::ClusterSecrets& secrets = admitted.secrets;
     CO_TRY(save_secrets(settings, secrets, admitted.member.node));
@@ -129,7 +131,8 @@ Task<Result<Identity>> become_founder(World& world, const ServerOptions& options
 }
 
 Entered found_cluster(const ServerOptions& options, const Identity& identity) {
-    // This world belongs to no cluster, so it refuses all that call.
+    // The small world listens at the address for peers, to learn whether an older cluster is
+    // calling it (founder.h). It belongs to no cluster, so it refuses every caller.
     ForeignCall call;
     os::NodeOptions listening;
     listening.listen = TRY(world::parse_endpoint(options.settings.listen_peer));

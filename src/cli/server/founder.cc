@@ -45,7 +45,8 @@ Task<bool> is_ever_claimed(node::Running& running, ForeignCall& call) {
     const directory::State& state = running.directory.state();
     while (running.world.node() == kFounder &&
            state.cluster().next_node.value <= kFounder.value + 1) {
-        // An older copy may lack the nodes that have joined.
+        // Only a fresh copy of the directory proves that the cluster still has one node. An older
+        // copy may lack those that have joined.
         if (call && call->to.node == kFounder && running.directory.is_fresh()) {
             if (const auto noted = co_await running.world.disk().replace(kClaimedFile, "");
                 !noted) {

@@ -1,4 +1,12 @@
-// Keeps a founder that has lost its disk from serving a second cluster.
+// Keeps the founder of a cluster from founding a second one after it has lost its disk.
+//
+// A founder's settings name no other node, so with an empty disk it has no node to ask whether its
+// cluster exists. But that cluster calls its address for peers twice a second, and goes on for a
+// day after the founder was removed. So a node listens at that address before it founds a cluster,
+// and refuses to if it is called.
+//
+// If the old cluster is down just then, a second one is founded after all. That one stops serving
+// as soon as the first calls, unless another node has joined it meanwhile.
 //
 // Its settings name no other node, so it has no one to ask. But its old cluster calls its address
 // for peers twice a second, even for a day after it was removed. So a node listens there before it

@@ -6,6 +6,7 @@
 #include "cli/arguments.h"
 #include "cli/server/private_file.h"
 #include "cli/server/secrets.h"
+#include "world/off_reactor.h"
 #include "world/stream.h"
 
 namespace distkv::cli {
@@ -16,7 +17,8 @@ namespace {
 
 constexpr unsigned kAuthorityDays = 3650;
 constexpr unsigned kOwnCertificateDays = 820;  // Apple's systems refuse more than 825.
-// A client's ca.pem lasts through one replacement fewer than this.
+// A node sends at most this many certificates that link its authority to earlier ones. So a client
+// with an old ca.pem can still verify it after four replacements of the authority.
 constexpr std::size_t kChainMax = 5;
 
 constexpr std::string_view kTrustedFile = "ca.pem";
@@ -24,8 +26,9 @@ constexpr std::string_view kOwnFile = "node.pem";
 constexpr std::string_view kHeldKeyFile = "ca.key";
 constexpr std::string_view kNextKeyFile = "next.key";
 
-// All have one name. A certificate that one gives to the next then counts as a change of keys
-// (RFC 5280, "self-issued"), which a limit on the length of chains does not forbid.
+// All authorities of a cluster have the same name. A certificate by which one vouches for the next
+// then counts as a change of keys ("self-issued" in RFC 5280), which is allowed even under an
+// authority that limits the length of chains.
 os::CertificateWish wish_of_authority() {
     return {.name = "DistKV nodes", .days = kAuthorityDays, .is_for_authority = true};
 }
@@ -97,6 +100,15 @@ os::CertificateWish wish_of_node(const Settings& settings, NodeId node) {
     return {"node-" + to_string(node), kOwnCertificateDays, {hosts.begin(), hosts.end()}};
 }
 
+Task<void> reload_and_log(World& world, std::function<Result<void>()> reload) {
+    const Result<void> reloaded = co_await world::off_reactor(world, std::move(reload));
+    if (reloaded) {
+        world.log().info("certificates_reloaded", {});
+    } else {
+        world.log().error("certificates_not_reloaded", {{"why", reloaded.error().detail}});
+    }
+}
+
 std::string FileKeyring::path_of(std::string_view name) const {
     return std::filesystem::path(settings_.data) / "tls" / name;
 }
@@ -136,7 +148,8 @@ os::Credentials FileKeyring::authority() const {
     return {read(kTrustedFile), read(kHeldKeyFile)};
 }
 
-// It keeps its key, by which the others know it, and stays with its authority.
+// Renews the node's certificate, if the node holds the key of the authority that has issued it. The
+// node keeps its own key, because the other nodes know it by that.
 Result<void> FileKeyring::sign_own() {
     const std::string own = read(kOwnFile);
     const os::Credentials held{own.empty() ? read(kTrustedFile) : issuer(), read(kHeldKeyFile)};
@@ -213,8 +226,9 @@ Result<node::Keyring::Facts> FileKeyring::facts() {
     return facts;
 }
 
-// A node cannot start unless it trusts its own certificate, so ca.pem keeps that one's issuer until
-// the node has a new one. The directory has revoked that issuer, so it admits no user or peer.
+// A node cannot start unless it trusts its own certificate. So ca.pem keeps the issuer of that
+// certificate until the node has a new one, even if the directory has dropped that issuer. This
+// admits no user or peer, since the directory has also revoked it.
 Result<void> FileKeyring::trust(const std::vector<admin::Authority>& authorities) {
     std::string all =
         concatenated(authorities | std::views::transform(&admin::Authority::certificate));
@@ -257,7 +271,9 @@ Result<admin::Authority> FileKeyring::make_authority(const std::vector<admin::Au
                 TRY(os::certify(held, wish_of_authority(), os::public_part_of(key))) +
                 (old.chain.empty() ? old.certificate : old.chain);
             made.chain = concatenated(os::certificates_in(chain) | std::views::take(kChainMax));
-            // Release 1.0 has made authorities with a limit, which not all clients waive as above.
+            // The authorities of release 1.0 may not sign other authorities. Not all clients make
+            // the exception for self-issued certificates (see wish_of_authority()), so such a chain
+            // is not relied on.
             made.is_vouched_for =
                 TRY(os::describe_certificate(old.certificate)).may_sign_authorities &&
                 (&old == &former.back() || old.is_vouched_for);

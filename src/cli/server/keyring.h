@@ -26,6 +26,9 @@ std::optional<os::TlsOptions> tls_with_clients(const node::Settings& settings);
 // Returns what a node with these settings wants in its certificate.
 os::CertificateWish wish_of_node(const node::Settings& settings, NodeId node);
 
+// Calls `reload`, which reads certificates again, on a thread that may block, and logs the outcome.
+Task<void> reload_and_log(World& world, std::function<Result<void>()> reload);
+
 class FileKeyring final : public node::Keyring {
 public:
     FileKeyring(node::Settings settings, NodeId node) : settings_(std::move(settings)), id_(node) {}
@@ -66,7 +69,7 @@ private:
     const node::Settings settings_;
     const NodeId id_;
     os::Node* node_ = nullptr;
-    // These two belong to the thread that may block, the next to the reactor.
+    // These two are used only on the thread that may block, and `exceptions_` only on the reactor.
     std::string requested_key_;
     bool is_in_force_ = true;  // The node has read the files since they last changed.
     os::TlsExceptions exceptions_;

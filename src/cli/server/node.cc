@@ -5,7 +5,6 @@
 
 #include "access/tokens.h"
 #include "access/users.h"
-#include "cli/server/audit_receiver.h"
 #include "cli/server/clock_bound.h"
 #include "cli/server/enter.h"
 #include "cli/server/founder.h"
@@ -13,6 +12,7 @@
 #include "cli/server/reset_password.h"
 #include "cli/server/secrets.h"
 #include "cli/server/self_report.h"
+#include "node/assembly.h"
 #include "node/joining/identity.h"
 #include "node/settings/memory.h"
 #include "os/endpoint.h"
@@ -85,7 +85,8 @@ void share_memory(const ServerOptions& options, const node::MemoryShares& shares
     }
 }
 
-// A read stops collecting a reply that could not be in flight.
+// A single reply is limited to the memory for all replies in flight, so that a read stops
+// collecting one which could never be sent.
 service::ClientLimits client_limits(const Settings& settings, const node::MemoryShares& shares) {
     return {std::min(settings.reply_bytes, shares.in_flight), shares.in_flight};
 }
@@ -97,23 +98,22 @@ Result<void> check_ports(const Settings& settings) {
         {"listen.resp", settings.listen_resp},
         {"listen.http", settings.listen_http},
         {"listen.cluster", settings.listen_cluster}};
-    std::string wrong;
+    std::vector<std::string> wrong;
     for (const auto& [name, text] : listeners) {
         if (text.empty()) {
             continue;
         }
         const auto listener = os::listen_at(TRY(world::parse_endpoint(text)));
         if (!listener) {
-            wrong +=
-                (wrong.empty() ? "" : "; ") + std::string(name) + ": " + listener.error().detail;
+            wrong.push_back(fmt::format("{}: {}", name, listener.error().detail));
         }
     }
-    return wrong.empty()
-               ? Result<void>()
-               : fail(
-                     Errc::kInvalid,
-                     wrong +
-                         "; is a node running there already? If not, use another port in [listen]");
+    if (!wrong.empty()) {
+        return fail(Errc::kInvalid,
+                    "{}; is a node running there already? If not, use another port in [listen]",
+                    joined(wrong, "; "));
+    }
+    return {};
 }
 
 // Keeps the identity file up to date. After a restart the node then finds a peer, wherever the
@@ -136,7 +136,8 @@ Task<void> keep_identity(node::Running& running, Identity identity, bool is_expo
         std::vector<control::Seat> seats = running.directory.addresses().seats();
         seats.resize(std::min(seats.size(), directory::kNodesMax));
         for (control::Seat& seat : seats) {
-            seat.said = {};  // Not in the file, which is newer than what the log begins with.
+            // The file does not store this, so it must not make the seats look changed.
+            seat.said = {};
         }
         if (copy.state().find(world.node()) != nullptr && !seats.empty()) {
             next.seats = std::move(seats);
@@ -156,7 +157,9 @@ Task<void> keep_identity(node::Running& running, Identity identity, bool is_expo
     }
 }
 
-// An operator may take the password away on purpose, so this only warns.
+// Logs each hour that a certificate is about to expire, or that other machines can use the cluster
+// without a password. An operator may have removed the password on purpose, so that is only a
+// warning.
 Task<void> keep_warning(node::Running& running, admin::TlsFacts tls, bool is_exposed) {
     World& world = running.world;
     while (!running.service.users().is_known()) {
@@ -172,6 +175,17 @@ Task<void> keep_warning(node::Running& running, admin::TlsFacts tls, bool is_exp
     }
 }
 
+// Connects a node's audit log to the journal of the system or to syslog, as its settings say.
+node::AuditReceiver audit_receiver(const Settings& settings) {
+    if (settings.audit_forward == "off") {
+        return {};
+    }
+    const bool is_journal = settings.audit_forward == "journal";
+    const std::string usual = is_journal ? "/run/systemd/journal/socket" : "/dev/log";
+    const std::string path = settings.audit_socket.empty() ? usual : settings.audit_socket;
+    return {is_journal, std::bind_front(os::send_datagram, path)};
+}
+
 // The users and secrets that a cluster begins with.
 Result<std::vector<model::SettingChange>> first_settings(const Settings& settings) {
     std::vector<model::SettingChange> all{{std::string(access::kKeySetting), os::random_secret()}};
@@ -183,7 +197,7 @@ Result<std::vector<model::SettingChange>> first_settings(const Settings& setting
 
 }  // namespace
 
-class ServerNode::Parts {
+class ServerNode::Parts final : public ServerNode {
 public:
     Parts(ServerOptions options, Identity identity, OpenSecrets secrets)
         : options_(std::move(options)),
@@ -254,10 +268,17 @@ public:
         return {};
     }
 
-    void wait_until_listening(Duration timeout) { listens_.wait_for(timeout); }
-    void stop() { node_->stop(); }
-    void kill() { node_->kill(); }
-    Result<void> join() {
+    ~Parts() override {
+        if (node_ != nullptr) {
+            node_->stop();
+            node_->join();
+        }
+    }
+
+    void wait_until_listening(Duration timeout) override { listens_.wait_for(timeout); }
+    void kill() override { node_->kill(); }
+
+    Result<void> join() override {
         node_->join();
         const auto failed = std::ranges::find_if_not(outcomes_, &Result<void>::has_value);
         return failed == outcomes_.end() ? Result<void>() : *failed;
@@ -416,13 +437,8 @@ private:
         if (!options_.settings.peers_speak_tls()) {
             co_return;
         }
-        const auto reload = [keyring = secrets_.keyring.get()] { return keyring->reload(); };
-        const Result<void> reloaded = co_await world::off_reactor(world, reload);
-        if (reloaded) {
-            world.log().info("certificates_reloaded", {});
-        } else {
-            world.log().error("certificates_not_reloaded", {{"why", reloaded.error().detail}});
-        }
+        co_await reload_and_log(world,
+                                [keyring = secrets_.keyring.get()] { return keyring->reload(); });
     }
 
     static void tell(const World& world, const node::Changes& changes) {
@@ -455,13 +471,6 @@ private:
     std::unique_ptr<os::Node> node_;    // Declared last, so it ends before the members it uses.
 };
 
-ServerNode::ServerNode(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
-
-ServerNode::~ServerNode() {
-    stop();
-    static_cast<void>(join());
-}
-
 Result<std::unique_ptr<ServerNode>> ServerNode::start(ServerOptions options) {
     TRY(check_ports(options.settings));
     TRY(check_tls_settings(options.settings));
@@ -475,20 +484,7 @@ Result<std::unique_ptr<ServerNode>> ServerNode::start(ServerOptions options) {
     auto parts =
         std::make_unique<Parts>(std::move(options), *std::move(identity), std::move(secrets));
     TRY(parts->start());
-    return std::unique_ptr<ServerNode>(new ServerNode(std::move(parts)));
-}
-
-void ServerNode::wait_until_listening(Duration timeout) {
-    parts_->wait_until_listening(timeout);
-}
-void ServerNode::kill() {
-    parts_->kill();
-}
-void ServerNode::stop() {
-    parts_->stop();
-}
-Result<void> ServerNode::join() {
-    return parts_->join();
+    return parts;
 }
 
 }  // namespace distkv::cli

@@ -43,25 +43,17 @@ public:
     // refuse it, and null if it was asked to stop before it had joined.
     static Result<std::unique_ptr<ServerNode>> start(ServerOptions options);
 
-    // Stops and joins.
-    ~ServerNode();
-    ServerNode(const ServerNode&) = delete;
-    ServerNode& operator=(const ServerNode&) = delete;
+    virtual ~ServerNode() = default;  // Stops and joins.
 
     // Returns when its ports for clients are open, or after that time.
-    void wait_until_listening(Duration timeout);
-
-    void stop();
+    virtual void wait_until_listening(Duration timeout) = 0;
     // Ends it as a crash would: it hands nothing over, answers nothing more and flushes nothing.
-    void kill();
+    virtual void kill() = 0;
     // Returns when the node has left. Fails if its disk cannot be trusted, or it never started.
-    Result<void> join();
+    virtual Result<void> join() = 0;
 
 private:
-    class Parts;
-    explicit ServerNode(std::unique_ptr<Parts> parts);
-
-    std::unique_ptr<Parts> parts_;
+    class Parts;  // The implementation, which needs most headers of the program.
 };
 
 }  // namespace distkv::cli

@@ -55,11 +55,12 @@ Result<void> write_private(const std::filesystem::path& file, const std::string&
     if (fd) {
         ::unlink(file.c_str());
     }
-    return fail(
-        Errc::kInvalid,
-        error == EEXIST
-            ? file.string() + " exists already, and is not replaced; use another name or folder"
-            : "cannot write " + file.string() + ": " + std::strerror(error));
+    if (error == EEXIST) {
+        return fail(Errc::kInvalid,
+                    "{} exists already, and is not replaced; use another name or folder",
+                    file.string());
+    }
+    return fail(Errc::kInvalid, "cannot write {}: {}", file.string(), std::strerror(error));
 }
 
 Result<void> replace_private(const std::filesystem::path& file, const std::string& text) {

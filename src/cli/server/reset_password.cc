@@ -35,10 +35,12 @@ std::string reset_socket_of(const directory::Incarnation& incarnation) {
     return "distkv-" + base::hex(Bytes(digest.begin(), digest.begin() + 16));
 }
 
-// The user keeps its rights. It is turned on, and loses all other passwords, and so their logins.
+// Gives a user a new random password, and turns the user on. The user keeps its rights, but loses
+// all other passwords, which ends the logins that were made with them.
 Task<Result<std::string>> reset(service::Service& service, std::string name) {
-    // It ends before the verb stops waiting, so that the operator hears the reason.
-    const auto budget = time::Budget::starting(service.world().mono_now(), kResetTakesAtMost - 3s);
+    // The budget ends before the verb stops waiting, so that the operator is told why it has
+    // failed.
+    const auto budget = service.world().budget(kResetTakesAtMost - 3s);
     if (const Result<void> current = co_await service.cluster().change_settings({}, budget);
         !current) {
         co_return fail(Errc::kRetry, current.error().detail + "; nothing was changed");

@@ -3,10 +3,10 @@
 #include "admin/http_call.h"
 #include "cli/arguments.h"
 #include "cli/login.h"
+#include "cli/server/keyring.h"
 #include "node/settings/settings.h"
 #include "os/endpoint.h"
 #include "os/node.h"
-#include "world/off_reactor.h"
 #include "world/scope.h"
 
 namespace distkv::cli {
@@ -68,13 +68,7 @@ Result<std::string> endpoint_of_router(const Router& options) {
 Task<void> reload_router_certificates(World& world, os::Node& process, world::Signal& hung_up) {
     for (;;) {
         co_await hung_up.wait();
-        const auto reloaded = co_await world::off_reactor(
-            world, [&process] { return process.reload_certificates(); });
-        if (reloaded) {
-            world.log().info("certificates_reloaded", {});
-        } else {
-            world.log().error("certificates_not_reloaded", {{"why", reloaded.error().detail}});
-        }
+        co_await reload_and_log(world, [&process] { return process.reload_certificates(); });
     }
 }
 

@@ -95,7 +95,8 @@ Result<void> save_secrets(const Settings& settings, const ClusterSecrets& secret
     return replace_private(secret_file(settings), secrets.secret + "\n");
 }
 
-// tls.ca and tls.ca_key count only once. After that the cluster may have replaced that authority.
+// tls.ca and tls.ca_key are used only when the node gets its first certificate. Later the cluster
+// may have replaced that authority, so the files in the data directory count.
 Result<OpenSecrets> open_secrets(const Settings& settings, const node::Membership& member) {
     node::Admission admission{.secrets = {.secret = TRY(read_secret(secret_file(settings)))},
                               .draw_secret = os::random_secret};

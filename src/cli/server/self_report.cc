@@ -1,7 +1,5 @@
 #include "cli/server/self_report.h"
 
-#include <mutex>
-
 #include "admin/api/operation.h"
 #include "base/version.h"
 #include "directory/pins.h"
@@ -22,7 +20,7 @@ constexpr std::string_view kHarmlessFields[] = {
     "region",   "replica", "reserve", "round_trip",  "signal",      "silent_ms", "still_led",
     "tasks",    "term",    "to",      "took_ms",     "took_ms_max", "tries",     "waited_ms",
     "waits_for"};
-// The code that explains these events never sees a key or a secret.
+// All fields of these events are shown, since the code that logs them never sees a key or a secret.
 constexpr std::string_view kHarmlessEvents[] = {"accept_failed",
                                                 "certificate_expires",
                                                 "clock_ceiling_not_saved",
@@ -73,10 +71,8 @@ std::vector<std::string> directory_lines(const node::Running& node) {
     const directory::State& state = node.directory.state();
     std::vector<std::string> lines{fmt::format("revision={}", state.revision())};
     for (const auto& [group, branch] : state.contents().branches) {
-        std::string nodes;
-        for (const auto& [id, replica] : branch.replicas) {
-            nodes += (nodes.empty() ? "" : ",") + to_string(replica.node);
-        }
+        const auto node_of = [](const auto& replica) { return to_string(replica.second.node); };
+        const std::string nodes = joined(branch.replicas | std::views::transform(node_of), ",");
         const directory::Keyspace* const keyspace = state.find(branch.keyspace);
         const multiraft::GroupView* const here = node.host.find(group);
         lines.push_back(fmt::format(
@@ -108,16 +104,8 @@ constexpr admin::Operation<admin::NoFields, SelfReport> kDescribeSelf{
 
 }  // namespace
 
-struct LogTail::Kept {
-    std::mutex mutex;
-    std::deque<std::string> lines;
-};
-
-LogTail::LogTail() : kept_(std::make_unique<Kept>()) {}
-LogTail::~LogTail() = default;
-
 base::Log::Sink LogTail::before(base::Log::Sink next) {
-    return [&kept = *kept_, next = std::move(next)](std::string_view line) {
+    return [this, next = std::move(next)](std::string_view line) {
         if (next) {
             next(line);
         }
@@ -125,18 +113,18 @@ base::Log::Sink LogTail::before(base::Log::Sink next) {
         take_log_word(rest);
         take_log_word(rest);
         if (take_log_word(rest) != "debug") {
-            const std::scoped_lock lock(kept.mutex);
-            kept.lines.push_back(redacted_line(line).substr(0, kTailLineBytesMax));
-            if (kept.lines.size() > kTailLinesMax) {
-                kept.lines.pop_front();
+            const std::scoped_lock lock(mutex_);
+            lines_.push_back(redacted_line(line).substr(0, kTailLineBytesMax));
+            if (lines_.size() > kTailLinesMax) {
+                lines_.pop_front();
             }
         }
     };
 }
 
 std::vector<std::string> LogTail::lines() const {
-    const std::scoped_lock lock(kept_->mutex);
-    return {kept_->lines.begin(), kept_->lines.end()};
+    const std::scoped_lock lock(mutex_);
+    return {lines_.begin(), lines_.end()};
 }
 
 http::HttpRoute self_report_route(const node::Settings& settings, const LogTail& log,

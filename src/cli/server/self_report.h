@@ -2,6 +2,8 @@
 // end of its log. None of it has keys, values or secrets.
 #pragma once
 
+#include <mutex>
+
 #include "base/log.h"
 #include "http/route.h"
 #include "node/assembly.h"
@@ -12,19 +14,14 @@ namespace distkv::cli {
 // Keeps the last lines of a log, above the level debug. Any thread may use it.
 class LogTail {
 public:
-    LogTail();
-    ~LogTail();
-    LogTail(const LogTail&) = delete;
-    LogTail& operator=(const LogTail&) = delete;
-
     // Returns a sink that also passes each line on. It must not outlive this object.
     base::Log::Sink before(base::Log::Sink next);
     // Withholds the value of each field that is not known to be harmless.
     [[nodiscard]] std::vector<std::string> lines() const;
 
 private:
-    struct Kept;
-    std::unique_ptr<Kept> kept_;
+    mutable std::mutex mutex_;
+    std::deque<std::string> lines_;
 };
 
 // The arguments must outlive the route. `running` is null while the node starts.

@@ -52,7 +52,8 @@ Exit complain_of_settings(const Output& output, std::string_view mistakes) {
     return complain(output, Exit::kBadUsage, mistakes);
 }
 
-// A service manager starts the node again, unless the exit code blames its files.
+// A service manager restarts a node that has failed, unless the exit code is kBadUsage. A restart
+// cannot help a program that is too old for its data or its cluster, so those errors get that code.
 Exit complain_of_failure(const Output& output, const Error& why) {
     const bool blames_files =
         why.detail.contains(control::kKnowsMore) || why.detail.contains(control::kIsOutgrown);

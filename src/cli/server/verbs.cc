@@ -37,11 +37,9 @@ void add_init_verb(Verb program) {
     program
         .add("init", "Make the settings and secrets of a new cluster", help::kInit,
              help::kInitExamples)
-        .option({"regions", "REGION=HOST,..."}, into.regions,
-                "Each region with its machines; the first is the home")
-        .required()
-        .option({"--out", "DIR"}, into.out, "The folder to make")
-        .required()
+        .required({"regions", "REGION=HOST,..."}, into.regions,
+                  "Each region with its machines; the first is the home")
+        .required({"--out", "DIR"}, into.out, "The folder to make")
         .option({"--hours", "N"}, into.hours,
                 "The time that the machines have to join (default 24)",
                 {1, admin::kTokenSecondsMax / 3600})
@@ -51,8 +49,7 @@ void add_init_verb(Verb program) {
 void add_server_verb(Verb program) {
     auto& into = program.keep<Server>();
     program.add("server", "Run a node of a cluster", help::kServer, help::kServerExamples)
-        .option({"--config", "FILE"}, into.config, "Its settings, in TOML")
-        .required()
+        .required({"--config", "FILE"}, into.config, "Its settings, in TOML")
         .runs([&into](const Output& output) {
             into.environment = environment_of_settings();
             return run_server(into, output);
@@ -64,8 +61,8 @@ void add_router_verb(Verb program) {
     program
         .add("router", "Run one HTTP port in front of several regions", help::kRouter,
              help::kRouterExamples)
-        .option({"nodes", "REGION=URL"}, into.nodes, "The HTTP port of each node, with its region")
-        .required()
+        .required({"nodes", "REGION=URL"}, into.nodes,
+                  "The HTTP port of each node, with its region")
         .option({"--ca", "FILE"}, into.ca,
                 "The nodes' authority (DISTKV_CA; default: the system's)")
         .option({"--listen", "HOST:PORT"}, into.listen,
@@ -136,9 +133,8 @@ void add_cert_verb(Verb program) {
     const auto add = [&](const std::string& name, std::string_view one_line, std::string_view text,
                          std::string_view examples, auto run) {
         return cert.add(name, one_line, text, examples)
-            .option({"--out", "DIR"}, into.out,
-                    "The folder for the authority and all that it signs")
-            .required()
+            .required({"--out", "DIR"}, into.out,
+                      "The folder for the authority and all that it signs")
             .option({"--days", "N"}, into.days, "Days until it expires (default 3650)",
                     {1, kCertDaysMax})
             .runs(run, into);
@@ -147,16 +143,14 @@ void add_cert_verb(Verb program) {
         help::kCertCreateExamples, run_cert_create);
     add("node", "Create a certificate for a node", help::kCertNode, help::kCertNodeExamples,
         run_cert_node)
-        .option({"--name", "NAME"}, into.name,
-                "node-7 is valid only for node 7; any other name for every node")
-        .required()
+        .required({"--name", "NAME"}, into.name,
+                  "node-7 is valid only for node 7; any other name for every node")
         .option({"--host", "HOST"}, into.hosts,
                 "A name or address that clients call; may be repeated")
         .one_at_a_time();
     add("client", "Create a certificate that names a user", help::kCertClient,
         help::kCertClientExamples, run_cert_client)
-        .option({"user", "NAME"}, into.name, "The name of the user")
-        .required();
+        .required({"user", "NAME"}, into.name, "The name of the user");
 }
 
 void add_reset_password_verb(Verb program) {
@@ -167,8 +161,7 @@ void add_reset_password_verb(Verb program) {
              "The user keeps its rights, and loses its other passwords. The audit log notes it.",
              "Try:\n  sudo -u distkv distkv reset-password --data /var/lib/distkv")
         .option({"user", "USER"}, into.user, "The name of the user (default `default`)")
-        .option({"--data", "DIR"}, into.data, "The data directory of the node")
-        .required()
+        .required({"--data", "DIR"}, into.data, "The data directory of the node")
         .json()
         .runs(run_reset_password, into);
 }

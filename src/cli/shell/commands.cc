@@ -106,7 +106,8 @@ bool is_blocking(const CommandWords& words) {
     return has_flag(row_of(words), resp::flag::kBlocking);
 }
 
-// WITH takes only planned commands, and never waits for an element.
+// WITH accepts only planned commands, and under it a blocking command would not wait for an
+// element. So other commands are sent as they were typed.
 std::optional<CommandWords> with_certificate(const CommandWords& words) {
     const auto begins = static_cast<std::ptrdiff_t>(behind_levels(words));
     const resp::Command* const row = row_of({words.begin() + begins, words.end()});

@@ -185,7 +185,8 @@ std::optional<std::string> LineEditor::read(std::string prompt) {
     state_->ended_by = 0;
     int count = 0;
     const char* const typed = ::el_gets(state_->editor.get(), &count);
-    take_interrupt();  // One from before the command is not meant for it.
+    // Drops a Control-C that came before this line, so that it cannot interrupt the new command.
+    take_interrupt();
     if (typed == nullptr) {
         return std::nullopt;
     }

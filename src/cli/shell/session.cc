@@ -306,7 +306,9 @@ void ShellSession::note_effect(const CommandWords& words, const RespValue& reply
     }
     const bool only_asks = words.size() == 1 && reply.kind != RespValue::Kind::kSimple;
     if (options_.is_interactive && !only_asks && std::ranges::count(kSettingCommands, name) > 0) {
-        // Words about the level of reads leave that of writes as it is, so all of those count.
+        // A new connection repeats only the latest command of each name. CONSISTENCY is the
+        // exception: one call may set the level of reads and another that of writes, so all are
+        // kept.
         std::erase_if(options_.settings, [&](const CommandWords& older) {
             return name == "consistency" ? older == setting : command_name(older) == name;
         });

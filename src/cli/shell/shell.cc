@@ -65,10 +65,11 @@ Result<ShellTarget> target_of(const ShellOptions& options) {
 Task<Result<std::vector<RespNode>>> nodes_known_to(const AdminClient& client) {
     const auto cluster = co_await client.ask(admin::kClusterStatus);
     if (!cluster) {
-        co_return fail(cluster.error().code,
-                       "cannot learn the port for Redis clients, which --at redis://HOST:PORT "
-                       "would name: " +
-                           cluster.error().detail);
+        co_return fail(
+            cluster.error().code,
+            "cannot learn the port for Redis clients, which --at redis://HOST:PORT would "
+            "name: {}",
+            cluster.error().detail);
     }
     std::vector<RespNode> nodes;
     for (const admin::NodeInfo& node : cluster->nodes) {
@@ -151,15 +152,15 @@ Task<void> talk_with_person(ShellSession& session, const Output& output) {
     output.out << '\n';
 }
 
-// Later lines may rely on earlier ones, as on a SELECT. So an error ends it.
+// Runs the lines of a pipe, and stops at the first error. Later lines may rely on earlier ones:
+// after a SELECT that has failed, they would write to the wrong keyspace.
 Task<Result<void>> obey_input(ShellSession& session, const Output& output) {
     std::string line;
     for (std::size_t number = 1; output.in != nullptr && output.out && getline(*output.in, line);
          ++number) {
         const Result<bool> goes_on = co_await obey(session, words_of_line(line), output);
         if (!goes_on) {
-            co_return fail(goes_on.error().code,
-                           fmt::format("line {}: {}", number, goes_on.error().detail));
+            co_return fail(goes_on.error().code, "line {}: {}", number, goes_on.error().detail);
         }
         if (!*goes_on) {
             break;

@@ -18,9 +18,9 @@ namespace {
 
 Result<void> validate(const SwarmOptions& options, const Scenario& scenario) {
     if (options.length < scenario.length_min) {
-        return fail(Errc::kInvalid, "--for " + exact_text(options.length) + " is too short for " +
-                                        scenario.length_why + "; use " +
-                                        exact_text(scenario.length_min) + " or more");
+        return fail(Errc::kInvalid, "--for {} is too short for {}; use {} or more",
+                    exact_text(options.length), scenario.length_why,
+                    exact_text(scenario.length_min));
     }
     if (!options.trace.empty() && options.seeds > 1) {
         return fail(Errc::kInvalid,
@@ -133,13 +133,13 @@ std::uint64_t hash_of(const SwarmSummary& summary) {
 std::vector<sim::Fault> faults_missing(const SwarmSummary& summary) {
     std::vector<sim::Fault> missing = summary.swarm.faults_never_fired();
     std::erase_if(missing, [&](sim::Fault fault) {
-        return std::ranges::find(summary.scenario.never, fault) != summary.scenario.never.end();
+        return std::ranges::contains(summary.scenario.never, fault);
     });
     return missing;
 }
 
 void print_faults(const SwarmSummary& summary, const Output& output) {
-    Table table({{"fault"}, {"fired", Align::kRight}, {"what happened"}});
+    Table table({"fault", right("fired"), "what happened"});
     for (std::size_t i = 0; i < sim::kFaultCount; ++i) {
         const std::uint64_t count = summary.swarm.faults()[i];
         table.row({std::string(sim::kFaultLabels[i]),
@@ -151,11 +151,10 @@ void print_faults(const SwarmSummary& summary, const Output& output) {
 }
 
 void print_marks(const SwarmSummary& summary, const Output& output) {
-    Table table({{"rare path"}, {"hits", Align::kRight}, {"what it is"}});
+    Table table({"rare path", right("hits"), "what it is"});
     for (std::size_t i = 0; i < world::kMarkCount; ++i) {
         const std::uint64_t count = summary.swarm.marks()[i];
-        const auto& areas = summary.scenario.areas;
-        if (std::ranges::find(areas, world::kMarkAreas[i]) == areas.end()) {
+        if (!std::ranges::contains(summary.scenario.areas, world::kMarkAreas[i])) {
             continue;
         }
         table.row({std::string(world::kMarkNames[i].substr(1)),
@@ -168,25 +167,22 @@ void print_marks(const SwarmSummary& summary, const Output& output) {
 
 void print_figures(const SwarmSummary& summary, const Output& output) {
     const sim::SwarmReport& swarm = summary.swarm;
-    const auto line = [&](const char* name, const std::string& text) {
-        output.out << output.paint(name, Tone::kBold) << text << '\n';
+    const auto line = [&](const std::string& name, const std::string& text) {
+        const std::string label = fmt::format("{:{}} ", name, kFigureWidth - 1);
+        output.out << output.paint(label, Tone::kBold) << text << '\n';
     };
     const sim::Operations& operations = swarm.operations();
-    line("operations          ", grouped(operations.definite) + " definite, " +
-                                     grouped(operations.unknown) + " with unknown outcome");
+    line("operations", fmt::format("{} definite, {} with unknown outcome",
+                                   grouped(operations.definite), grouped(operations.unknown)));
     for (const auto& [name, count] : swarm.figures()) {
-        line((name + std::string(kFigureWidth - std::min(name.size(), kFigureWidth - 1), ' '))
-                 .c_str(),
-             grouped(count));
+        line(name, grouped(count));
     }
-    line("events              ", grouped(swarm.events()) + ", " +
-                                     grouped(static_cast<std::uint64_t>(per_second(
-                                         static_cast<double>(swarm.events()), summary.wall))) +
-                                     " a second");
-    line("time                ",
-         time::to_text(swarm.simulated()) + " simulated in " + short_text(summary.wall));
-    line("seeds per hour      ", grouped(static_cast<std::uint64_t>(seeds_per_hour(summary))));
-    line(swarm.seeds().size() == 1 ? "trace hash          " : "hash of all         ",
+    const double rate = per_second(static_cast<double>(swarm.events()), summary.wall);
+    line("events",
+         grouped(swarm.events()) + ", " + grouped(static_cast<std::uint64_t>(rate)) + " a second");
+    line("time", time::to_text(swarm.simulated()) + " simulated in " + short_text(summary.wall));
+    line("seeds per hour", grouped(static_cast<std::uint64_t>(seeds_per_hour(summary))));
+    line(swarm.seeds().size() == 1 ? "trace hash" : "hash of all",
          sim::hash_text(hash_of(summary)));
 }
 
@@ -368,11 +364,7 @@ struct Board {
 };
 
 void work_off(Board& board, const ParallelRuns& runs) {
-    for (;;) {
-        const std::size_t index = board.next.fetch_add(1);
-        if (index >= runs.count) {
-            return;
-        }
+    for (std::size_t index = board.next++; index < runs.count; index = board.next++) {
         Slot& slot = board.slots[index];
         slot.report = std::make_unique<sim::RunReport>(runs.run(index));
         board.finished.fetch_add(1);

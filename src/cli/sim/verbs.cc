@@ -137,42 +137,42 @@ Scenario cluster_scenario(const SimCluster& options) {
         },
         .options = options.mixed ? "--mixed" : options_of(options),
         .areas = std::move(areas),
-        // Only some seeds give a node several reactors; disks go as a whole, with their
-        // node, because damage in the middle of a cluster that shrinks may cost a majority.
+        // These faults need not fire. Only some seeds give a node several reactors. And a disk is
+        // lost only as a whole, with its node, because damage to one while the cluster shrinks
+        // could cost a group its majority.
         .never = {sim::Fault::kReactorDelay, sim::Fault::kDiskReadError, sim::Fault::kDiskBitFlip}};
 }
 
 Result<Exit> run_sim_cluster(const SimCluster& options, const Output& output) {
     if (options.mixed && !options_of(options).empty()) {
-        return complain(
-            output, Exit::kBadUsage,
+        return fail(
+            Errc::kInvalid,
             "--mixed draws the size and the features from the seed; leave out their options");
     }
     if (options.regions == 1 ? options.nodes_per_region > 0 : options.nodes > 0) {
-        return complain(output, Exit::kBadUsage,
-                        options.regions == 1
-                            ? "--nodes-per-region is for --regions 2 and more; use --nodes"
-                            : "--nodes is for one region; use --nodes-per-region");
+        return fail(Errc::kInvalid,
+                    options.regions == 1
+                        ? "--nodes-per-region is for --regions 2 and more; use --nodes"
+                        : "--nodes is for one region; use --nodes-per-region");
     }
     if (options.active && (options.regions < 2 || options.disasters)) {
-        return complain(
-            output, Exit::kBadUsage,
+        return fail(
+            Errc::kInvalid,
             "--active needs --regions 2 to 5, and brings its own faults instead of --disasters");
     }
     if ((options.global || options.places) && !options.disasters) {
-        return complain(output, Exit::kBadUsage,
-                        "--global and --places need --disasters and --regions 3 to 5");
+        return fail(Errc::kInvalid, "--global and --places need --disasters and --regions 3 to 5");
     }
     if (options.disasters && options.regions < 3) {
-        return complain(output, Exit::kBadUsage,
-                        "--disasters needs a majority that survives the loss of a region; use "
-                        "--regions 3 to 5");
+        return fail(Errc::kInvalid,
+                    "--disasters needs a majority that survives the loss of a region; use "
+                    "--regions 3 to 5");
     }
     if (!options.example.empty() && std::ranges::count(scenario::kExamples, options.example) == 0) {
-        return complain(output, Exit::kBadUsage,
-                        fmt::format("the simulator has no example '{}'; use auction, inventory, "
-                                    "ledger, chat or all",
-                                    options.example));
+        return fail(
+            Errc::kInvalid,
+            "the simulator has no example '{}'; use auction, inventory, ledger, chat or all",
+            options.example);
     }
     return run_swarm(options, cluster_scenario(options), output);
 }
@@ -295,7 +295,7 @@ private:
 };
 
 void print_checks(const std::map<std::string, std::uint64_t>& counts, const Output& output) {
-    Table table({{"the checkers saw", Align::kRight}, {"what"}});
+    Table table({right("the checkers saw"), "what"});
     if (counts.at("lossy failovers") == 0) {  // Else writes may vanish, as the keyspace allows.
         table.row(
             {grouped(counts.at("operations checked")), "operations, checked for linearizability"});
@@ -404,8 +404,7 @@ void add_sim_cluster(Verb sim) {
                 {1, scenario::kClusterNodesMax})
         .option({"--regions", "N"}, into.regions,
                 "Regions, 1 to 5 (default 1): Virginia, where keys have their home, and Ireland, "
-                "Tokyo, "
-                "Sao Paulo and Singapore, which follow",
+                "Tokyo, Sao Paulo and Singapore, which follow",
                 {1, scenario::kRegionsMax})
         .option({"--nodes-per-region", "N"}, into.nodes_per_region,
                 "Nodes in each of several regions, 1 to 60 (default: 1 or 3, by the seed)",

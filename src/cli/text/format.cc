@@ -54,7 +54,7 @@ std::string short_text(Duration duration) {
     }
     const std::int64_t minutes = rounded / 1min;
     const std::int64_t seconds = std::llabs((rounded % 1min) / 1s);
-    return fmt::format("{}m{}{}s", minutes, seconds < 10 ? "0" : "", seconds);
+    return fmt::format("{}m{:02}s", minutes, seconds);
 }
 
 namespace {
@@ -102,12 +102,8 @@ std::size_t width_of(char32_t code) {
     return combines || is_control(code) ? 0 : wide ? 2 : 1;
 }
 
-std::string padding(std::size_t wanted, std::size_t have) {
-    return std::string(wanted > have ? wanted - have : 0, ' ');
-}
-
 std::string padded(std::string_view plain, std::string_view shown, std::size_t width, Align align) {
-    const std::string pad = padding(width, display_width(plain));
+    const std::string pad(width - display_width(plain), ' ');
     return align == Align::kRight ? pad + std::string(shown) : std::string(shown) + pad;
 }
 
@@ -138,14 +134,6 @@ std::string printable(std::string_view text) {
         }
     }
     return clean;
-}
-
-std::string joined(std::span<const std::string> words, std::string_view between) {
-    std::string text;
-    for (const std::string& word : words) {
-        text.append(&word == words.data() ? "" : between).append(word);
-    }
-    return text;
 }
 
 void Table::row(std::vector<Cell> cells) {

@@ -21,23 +21,29 @@ std::string counted(std::uint64_t number, const char* noun);
 // Keeps only the leading digits: "71.3ms", "1.2s", "20m14s". exact_text() is for machines.
 std::string short_text(Duration duration);
 
-// A plain table of text: columns as wide as their widest cell, two blanks between them, a rule
-// under the titles. Widths are counted in screen columns, not in bytes.
-
 // Returns the width on a terminal: 0 for a combining character, 2 for a wide East Asian one.
 std::size_t display_width(std::string_view utf8);
 
 // Returns the text without control bytes, which an untrusted name must not carry into a terminal.
 std::string printable(std::string_view text);
 
-std::string joined(std::span<const std::string> words, std::string_view between);
+using base::joined;
 
 enum class Align : std::uint8_t { kLeft, kRight };
 
 struct Column {
     std::string title;
     Align align = Align::kLeft;
+
+    Column(std::string words, Align how = Align::kLeft)  // NOLINT(google-explicit-constructor)
+        : title(std::move(words)), align(how) {}
+    Column(const char* words) : title(words) {}  // NOLINT(google-explicit-constructor)
 };
+
+// Returns a column whose cells are aligned to the right, as numbers are.
+inline Column right(std::string title) {
+    return {std::move(title), Align::kRight};
+}
 
 struct Cell {
     std::string text;
@@ -48,6 +54,8 @@ struct Cell {
     Cell(const char* words) : text(words) {}  // NOLINT(google-explicit-constructor)
 };
 
+// A plain table of text. Each column is as wide as its widest cell, counted in columns of the
+// screen and not in bytes. There are two blanks between columns, and a rule under the titles.
 class Table {
 public:
     explicit Table(std::vector<Column> columns) : columns_(std::move(columns)) {}

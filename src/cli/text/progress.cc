@@ -14,7 +14,7 @@ constexpr std::size_t kLineWidth = 79;  // A line that wraps cannot be drawn ove
 
 std::string minutes_seconds(Duration duration) {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(duration).count();
-    return fmt::format("{}m{}{}s", seconds / 60, seconds % 60 < 10 ? "0" : "", seconds % 60);
+    return fmt::format("{}m{:02}s", seconds / 60, seconds % 60);
 }
 
 }  // namespace
