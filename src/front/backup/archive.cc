@@ -15,7 +15,8 @@ std::string path_of_pack(const std::string& name) {
     return fmt::format("{}{}{}", kPackFolder, name, kPackEnd);
 }
 
-// The scan reads each key at another moment, and all of them count.
+// Returns the first moment whose restore needs the change. The keys of the scan were read at
+// different moments, but every restore needs all of them.
 Hlc counts_from(const model::Change& change) {
     return change.event == service::kSnapshotEvent ? Hlc{} : change.at;
 }
@@ -25,7 +26,8 @@ std::string moments_in_name(const Manifest& manifest) {
                        time_in_name(manifest.until.physical()));
 }
 
-// What could not be read again must not be written.
+// A reader refuses a file above kFileBytesMax, before or after unpacking. So such a file is refused
+// now, and not when it is needed for a restore.
 Result<Bytes> sealed_to_fit(ByteView plain, const std::optional<Key>& key) {
     Bytes sealed = seal(plain, key);
     if (std::max(plain.size(), sealed.size()) > kFileBytesMax) {
@@ -53,10 +55,9 @@ Result<void> Archive::check_pin(const std::string& allow) const {
         (!region.contains(',') && ("," + allow + ",").contains("," + region + ","))) {
         return {};
     }
-    return fail(Errc::kInvalid,
-                "it is pinned to " + allow +
-                    (region.empty() ? "; say with --region in which of these the place is"
-                                    : ", and the place is in " + region));
+    return fail(Errc::kInvalid, "it is pinned to {}{}", allow,
+                region.empty() ? "; say with --region in which of these the place is"
+                               : ", and the place is in " + region);
 }
 
 Result<std::vector<std::string>> Archive::keyspaces() const {
@@ -221,7 +222,8 @@ Result<void> Writer::end_file() {
     return put(manifest_.files.back().name, std::move(sealed));
 }
 
-// Another runner may have pruned files of this one meanwhile.
+// Runs take no lock, so another one may prune files that this manifest names. They are looked for
+// both before and after the manifest is written, and a manifest that lacks one is taken back.
 Result<void> Writer::finish() {
     TRY(end_file());
     const auto check_has_files = [this]() -> Result<void> {

@@ -18,17 +18,18 @@ namespace distkv::backup {
 struct Archive {
     std::unique_ptr<ObjectStore> place;
     std::optional<Key> key = {};
-    std::string region = {};  // Where the operator says that the place is; empty: not said.
+    // The region of the place, as the operator says with --region. Empty if that is not given.
+    std::string region = {};
 
     // Fails unless the place may get the keys of a keyspace with that value of `allow`.
     [[nodiscard]] Result<void> check_pin(const std::string& allow) const;
 
-    // Returns those that have a folder.
+    // Returns the names of the keyspaces that have a folder in the place.
     [[nodiscard]] Result<std::vector<std::string>> keyspaces() const;
 
     [[nodiscard]] Result<std::vector<std::string>> packs() const;  // Their names, sorted.
     [[nodiscard]] Result<Bytes> read_pack(const std::string& name) const;
-    // Returns its name, once it is durable and has been read back.
+    // Returns the name of the pack, once its file is durable and has been read back.
     [[nodiscard]] Result<std::string> write_pack(ByteView pack) const;
 };
 
@@ -50,8 +51,9 @@ public:
     // Both fail with kCorrupt if the file is damaged, or is not the one that should be there.
     [[nodiscard]] Result<Manifest> read(const std::string& name) const;
     [[nodiscard]] Result<Bytes> read(const Manifest::File& file) const;
-    // kCorrupt: a receipt shows that a manifest is gone which reached further than all others, and
-    // began no later than that moment.
+    // Finds out whether the newest manifest has been lost, so that a restore does not silently take
+    // an older one. It fails with kCorrupt if there is a receipt for a backup that began no later
+    // than `moment`, and that reached further than every manifest that is left.
     [[nodiscard]] Result<void> check_has_newest(Hlc moment = time::kHlcMax) const;
     // kCorrupt names the first file that is missing.
     [[nodiscard]] Result<void> check_has_files(const Manifest& manifest) const;
@@ -70,10 +72,11 @@ private:
     std::vector<std::string> names_;
 };
 
-// One run: it adds changes to a backup. Nothing counts before finish() has succeeded.
+// Adds the changes of one run to a backup. They are no part of it until finish() has written the
+// new manifest.
 class Writer {
 public:
-    // `run` must be random.
+    // `run` must be random. It keeps the names of this run's files apart from those of any other.
     Writer(const Archive& archive, Manifest manifest, WallTime now, std::uint64_t run);
 
     [[nodiscard]] Manifest& manifest() { return manifest_; }
@@ -92,7 +95,8 @@ private:
     Hlc first_;
 };
 
-// Gives the changes that make a moment, in order. It holds one file at a time.
+// Gives, in order, the changes that rebuild the keyspace as of a moment. It holds one file in
+// memory at a time.
 class Reader {
 public:
     // The folder and the manifest must outlive it.

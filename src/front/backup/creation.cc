@@ -10,8 +10,10 @@ namespace distkv::backup {
 
 namespace {
 
-// A node of release 1.0 fills an active keyspace in its own region, or in another one while its own
-// has no copy yet. If it changed between them, it would find less filled than it has been told.
+// Waits until all regions have a copy of a new active keyspace, if the cluster still runs release
+// 1.0. A node of that release fills the copy in its own region, or that of another region while its
+// own has none yet. If it changed from one to the other during the fill, the second would lack
+// steps that the restore counts as done.
 Task<void> await_regions_for_release_1_0(admin::Calls& calls, std::string name) {
     constexpr Duration kPatience = std::chrono::seconds(10);  // A region may be dead.
     const auto status = co_await calls.ask(admin::kClusterStatus, {});
@@ -50,8 +52,8 @@ Task<Result<void>> Creation::create_with(admin::Settings settings) const {
     co_return made ? made : as_refusal(made.error());
 }
 
-// Bit i of a choice gives up spare[i]. The choice that differs only by keeping it came earlier, and
-// its refusal is the reason.
+// Bit i of `choice` gives up spare[i]. The choice with that bit clear was tried earlier, and its
+// refusal is reported as the reason for giving that setting up.
 Task<Result<std::vector<LeftOut>>> Creation::create_with_less(admin::Settings wanted,
                                                               Error refusal) const {
     std::vector<Names> spare{{"partitions"}, {"regions", "home"}};
@@ -117,8 +119,8 @@ Task<Result<std::optional<std::string>>> present_pin(admin::Calls& calls, std::s
     co_return std::nullopt;
 }
 
-// A cluster that has no region of the backup's pin has other names for them. There, any pin that
-// the operator has set will do.
+// A cluster that knows none of the regions in the backup's pin has other names for its regions, so
+// the pins cannot be compared. In that case any pin that the operator has set is accepted.
 Task<Result<void>> check_pin_holds(admin::Calls& calls, std::string name, admin::Settings present,
                                    admin::Settings saved) {
     const std::string allow = admin::value_in(present, "allow");

@@ -20,8 +20,9 @@ public:
     // Fails with kInvalid if the cluster refuses these settings.
     Task<Result<void>> create_with(admin::Settings settings) const;
 
-    // Call it after `wanted` has met this refusal. It tries each choice of what could be given up,
-    // the least important first, so nothing is given up without need.
+    // Creates the keyspace with fewer settings, after `wanted` has met `refusal`. It tries each
+    // combination of the settings that can be given up, the least important first, so that none is
+    // given up without need. Returns those that it has left out.
     Task<Result<std::vector<LeftOut>>> create_with_less(admin::Settings wanted,
                                                         Error refusal) const;
 
@@ -32,7 +33,8 @@ private:
 };
 
 // Refuses to create a child whose parent is not restored with it. A backup knows the parent only by
-// name. After a rename, that may be the keyspace of other users, who could then read the child.
+// name. After a rename that name may belong to a keyspace of other users, who could then read the
+// child's keys.
 Task<Result<void>> check_lone_child(admin::Calls& calls, std::string name,
                                     admin::Settings settings);
 
@@ -40,14 +42,16 @@ Task<Result<void>> check_lone_child(admin::Calls& calls, std::string name,
 // cluster lacks that keyspace, or the user may not list the keyspaces.
 Task<Result<std::optional<std::string>>> present_pin(admin::Calls& calls, std::string identity);
 
-// Refuses a keyspace that exists, and may have keys outside the pin of the backup.
+// Refuses to restore into an existing keyspace that allows regions outside the pin of the backup.
 Task<Result<void>> check_pin_holds(admin::Calls& calls, std::string name, admin::Settings present,
                                    admin::Settings saved);
 
-// A view that the cluster refuses is only noted, so it does not cost the keys.
+// Creates a view from its definition. If the cluster refuses it, that is only noted, so that the
+// restore of the keys does not fail for it.
 Task<Result<void>> add_view(admin::Calls& calls, std::string definition, const Reporter& reporter);
 
-// A region that does not exist is "not found", which is a refusal like any other.
+// Turns kNotFound into kInvalid. The cluster answers "not found" to a setting that names an unknown
+// region, and a restore treats that like any other refused setting.
 std::unexpected<Error> as_refusal(Error error);
 
 // Adds the users, libraries and settings of a backup that this cluster lacks.

@@ -37,7 +37,8 @@ public:
                 return cannot("make the directory", folder);
             }
         }
-        // A writer that was killed, or is still at work, may have a part of the same file.
+        // The temporary name is unique, because another writer of the same file may have been
+        // killed, or may still be at work.
         std::string part = whole + ".XXXXXX.part";
         const os::Fd file(::mkostemps(part.data(), sizeof ".part" - 1, O_CLOEXEC));
         for (ByteView left = bytes; !left.empty();) {

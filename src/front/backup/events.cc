@@ -42,7 +42,7 @@ struct Offer {
     commands::Archived archived;
     std::uint64_t until = 0;
     std::string reason;
-    Bytes pack;  // Empty: no more may go.
+    Bytes pack;  // Empty if no more events may be archived.
 };
 
 Task<Result<Offer>> ask_for_pack(Calls& calls, const EventOptions& options, std::uint64_t until) {
@@ -66,8 +66,8 @@ Task<Result<Offer>> ask_for_pack(Calls& calls, const EventOptions& options, std:
                        : fail(Errc::kCorrupt, "the node's answer to EPACK is no pack");
 }
 
-// Returns false if the stream has moved on since the offer. The last request of a killed run may
-// arrive that late.
+// Sends EARCHIVE or ERECALL. Returns false if it was refused because the stream's archive has
+// changed since the offer. The last request of a killed run can do that, by arriving late.
 Task<Result<bool>> move_pack(Calls& calls, const EventOptions& options, const Offer& offer,
                              const char* command, std::vector<Bytes> more) {
     const Result<Json> said = co_await ask_stream(calls, options, command, std::move(more));
@@ -96,14 +96,15 @@ Task<Result<MovedEvents>> archive_events(Calls& calls, const Archive& archive, E
                                          const Reporter& reporter) {
     const admin::Settings settings = CO_TRY(co_await calls.settings_of(options.keyspace));
     CO_TRY(archive.check_pin(admin::value_in(settings, "allow")));
-    // A mistyped place or key must not get the only copy.
+    // The place gets the only copy of the events. So it must prove to be the right one, with the
+    // right key, by having a readable backup of the keyspace.
     const Folder folder = CO_TRY(folders_of(archive, options.keyspace)).front();
     static_cast<void>(CO_TRY(folder.read(folder.backups().back())));
     MovedEvents moved;
     std::string written;
     for (std::uint64_t until = options.version;;) {
         const Offer offer = CO_TRY(co_await ask_for_pack(calls, options, until));
-        until = offer.until;  // So it ends, however fast the stream grows.
+        until = offer.until;  // The end is fixed, so that a growing stream cannot keep this going.
         moved.archived = offer.archived.version;
         moved.reason = offer.reason.empty() ? moved.reason : offer.reason;
         if (offer.archived.pack != written && offer.archived.version > 0) {
@@ -139,7 +140,8 @@ Task<Result<MovedEvents>> recall_events(Calls& calls, const Archive& archive, Ev
     }
 }
 
-// The oldest is copied first. So a pack that is here has those before it, even after a killed run.
+// Each pack names the one before it. The oldest missing pack is copied first, so a pack that is
+// here always has its predecessors here too, even after a killed run.
 Result<void> PackKeeper::need(std::string name) {
     if (!present_) {
         const std::vector<std::string> listed = TRY(archive_.packs());

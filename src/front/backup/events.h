@@ -26,8 +26,8 @@ Task<Result<MovedEvents>> archive_events(admin::Calls& calls, const Archive& arc
 Task<Result<MovedEvents>> recall_events(admin::Calls& calls, const Archive& archive,
                                         EventOptions options, const Reporter& reporter);
 
-// Sees to it that the place of a backup has the archived events of its streams. The cluster no
-// longer has them, so they can only come from another place.
+// Makes sure that the place of a backup has the archived events of its streams. The cluster no
+// longer has them, so a missing pack can only be copied from another place.
 class PackKeeper {
 public:
     // `other` may be null. Both must outlive it.

@@ -46,8 +46,9 @@ struct Reference {
 };
 
 struct Facts {
-    std::vector<std::string> omitted = {};  // The first things that it lacks, each with the reason.
-    // All that any run has found, also those that are not saved here.
+    // The first keys that the backup lacks, each with the reason.
+    std::vector<std::string> omitted = {};
+    // Every child that any run has found, even one that is not saved in this place.
     std::vector<Reference> children = {};
     std::vector<Reference> keyspaces = {};  // Of a cluster, by the names that its users know.
     std::string cluster = {};               // The id of the one that it was read from.
@@ -65,8 +66,8 @@ struct Facts {
                 admin::maybe({"identity", identity})};
     }
 
-    // A manifest of release 1.0 has none. If it has a cursor, that tells whose it is. Otherwise it
-    // gets an identity that no other backup has.
+    // A manifest of release 1.0 has no facts, so they are derived. If it has a cursor, that names
+    // its cluster and keyspace. Otherwise it gets an identity that no other backup has.
     static Facts of(const Manifest& manifest) {
         const std::string text = manifest.keyspace.empty()
                                      ? manifest.cursor
@@ -77,7 +78,8 @@ struct Facts {
                   .is_outdated = !manifest.settings.empty(),
                   .identity = identity_in(manifest.cursor, alone)});
     }
-    // A damaged manifest must not make the folder forget whose its backups are.
+    // Returns the facts of the newest manifest that can be read. Skipping damaged ones keeps the
+    // folder from forgetting which cluster and keyspace its backups belong to.
     static Facts last_in(const Folder& folder) {
         for (const std::string& name : folder.backups() | std::views::reverse) {
             if (const Result<Manifest> manifest = folder.read(name)) {

@@ -7,7 +7,7 @@
 namespace distkv::backup {
 
 struct Manifest {
-    // It holds encoded model::Changes, in the order of service/copies.h.
+    // A file holds encoded model::Changes, in the order that service/copies.h describes.
     struct File {
         std::string name;
         Bytes digest;    // The end of its seal.
@@ -17,10 +17,11 @@ struct Manifest {
     };
 
     std::string keyspace;  // Empty: it has the cluster's own part, and no files.
-    // Each moment between these can be restored, and both of them.
+    // Every moment from `from` to `until`, both included, can be restored.
     Hlc from = {};
     Hlc until = {};
-    // The keys were read at different moments, the last of them at `from`, which is also `until`.
+    // A *blurred* backup is of no single moment, because there was no journal to bring its keys to
+    // one. They were read at different moments, the last of them at `from`, which is also `until`.
     bool is_blurred = false;
     std::string cursor = {};                 // Where the next run goes on. Empty: it cannot.
     std::vector<std::string> settings = {};  // "history=24h". Of the cluster: its views.
@@ -38,7 +39,8 @@ struct Manifest {
 Bytes encode(const Manifest& manifest);
 Result<Manifest> decode_manifest(ByteView bytes);
 
-// Whether it can name a keyspace's folder or a file, and so leads nowhere else.
+// Whether a name is safe as one part of a path. A name from a manifest must not be able to lead out
+// of its folder.
 bool is_plain_name(ByteView name);
 
 // "20261120T101500.123456Z". These sort as the times do.

@@ -1,12 +1,13 @@
 // Where backups are kept: a directory, or a bucket of S3. Files are small, and are written whole.
-// Every call blocks; only the program makes them.
+// Every call blocks. That does no harm, because they run in the program `distkv` and not in a node.
 #pragma once
 
 #include "base/prelude.h"
 
 namespace distkv::backup {
 
-// No file is larger, as it is stored or unpacked. The largest change fits after a usual file.
+// No file is larger than this, packed or unpacked. It leaves room for the largest change at the end
+// of a file of the usual size.
 inline constexpr std::size_t kFileBytesMax = std::size_t{32} << 20;
 
 class ObjectStore {

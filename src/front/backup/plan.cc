@@ -96,7 +96,7 @@ bool Plan::overlaps(const Plan& other) const {
 std::uint64_t Plan::run() const {
     const std::string base = manifest.files.empty() ? "" : manifest.files.front().name;
     const Bytes digest = sha256_of(fmt::format("{} {}", base, moment));
-    // It is not 0, and JSON has it exactly.
+    // The number is never 0, which means no fill, and is small enough to be exact in JSON.
     return (base::Decoder(digest).fixed<std::uint64_t>().value() >> 12U) | 1U;
 }
 
@@ -155,7 +155,8 @@ Result<Catalog> Catalog::open(const Archive& archive) {
     return catalog;
 }
 
-// Damage under another name, or another key there, must not cost this keyspace its restore.
+// A manifest under another name is read only to learn its identity. If it is damaged, or has
+// another key, that must not keep this keyspace from being restored.
 Result<std::optional<Manifest>> Catalog::read_if_of(
     Entry& entry, const std::string& name, const std::optional<std::string>& identity) const {
     const bool has_the_name = entry.keyspace == name;
@@ -210,7 +211,8 @@ Result<Plan> Catalog::choose(const std::string& name, const std::optional<std::s
                        : "no backup is known to be of the keyspace that had the name " + name);
 }
 
-// Release 1.0 lists only names. But it has written the list only after it had saved each of them.
+// A cluster's manifest of release 1.0 lists only names. But that release wrote the list after it
+// had saved each keyspace, so the last backup under each name by then is the one that is meant.
 Result<std::vector<Reference>> Catalog::keyspaces_of(const Manifest& cluster) const {
     std::vector<Reference> all = Facts::of(cluster).keyspaces;
     if (!all.empty()) {

@@ -34,15 +34,16 @@ struct Plan {
     }
 
     [[nodiscard]] std::string mode() const { return admin::value_in(manifest.settings, "mode"); }
-    // An active keyspace can get no child. So a parent is primary until it has its children.
+    // An active keyspace cannot be given a child. So one that has children is created as primary,
+    // and becomes active once they exist.
     [[nodiscard]] bool begins_as_primary() const {
         return mode() == "active" && !Facts::of(manifest).children.empty();
     }
     // Whether both are children of one parent, with prefixes that some key has in common.
     [[nodiscard]] bool overlaps(const Plan& other) const;
 
-    // Names the fill (commands/copies/fill.h). Plans with the same steps have the same, so a
-    // restore that is run again goes on where it was killed.
+    // Returns the number that names the fill (commands/copies/fill.h). Plans with the same steps
+    // have the same number, so a restore that is run again goes on where it was killed.
     [[nodiscard]] std::uint64_t run() const;
 };
 
@@ -71,17 +72,19 @@ class Catalog {
 public:
     static Result<Catalog> open(const Archive& archive);  // The archive must outlive it.
 
-    // With an identity, the backups of that keyspace count, under whatever name. Without one, those
-    // under the name do. Without a moment it takes the newest. A copy that was made without a
-    // journal also stands for the time until the next backup, so the plan may have an earlier
-    // moment.
+    // Chooses the backup that has the moment, or without one the newest. With an identity it
+    // considers the backups of that keyspace under any name, and otherwise those under `name`.
+    //
+    // A copy that was made without a journal also stands for the time until the next backup. So the
+    // plan's moment may be earlier than the one that was asked for.
     Result<Plan> choose(const std::string& name, const std::optional<std::string>& identity,
                         std::optional<Hlc> moment);
 
     // Returns the keyspaces that the manifest of a cluster refers to.
     [[nodiscard]] Result<std::vector<Reference>> keyspaces_of(const Manifest& cluster) const;
 
-    // Names the backups that are later than the cluster's, and of none of these identities.
+    // Tells the operator of keyspaces that have a backup newer than the cluster's, but are not
+    // among the identities in `taken`, and so are not restored.
     void tell_of_later(const Manifest& cluster, const std::set<std::string>& taken,
                        const Reporter& reporter) const;
 

@@ -20,7 +20,8 @@ namespace {
 
 constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
 constexpr std::size_t kBatchStepsMax = 8192;
-constexpr std::uint64_t kStepsAtOnce = 256;  // Then the batch that is being sent has a turn.
+// After this many steps the restore yields, so that the batch which is being sent makes progress.
+constexpr std::uint64_t kStepsAtOnce = 256;
 constexpr std::uint64_t kFilled = std::uint64_t{1} << 52;  // The position after the last step.
 
 // The restore of one keyspace. Clients cannot use it from run() until open().
@@ -38,7 +39,8 @@ public:
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] const Plan& plan() const { return plan_; }
 
-    // Changes nothing. `parent` is set if this child is restored for its sake.
+    // Checks the keyspace and the backup's files, and changes nothing. `parent` is set if this is a
+    // child that is restored as a part of its parent.
     Task<Result<void>> check(const KeyspaceRestore* parent = nullptr) {
         parent_ = parent;
         const State state = CO_TRY(co_await inspect());
@@ -54,8 +56,8 @@ public:
         co_return plan_.examine(teller_, prefixes);
     }
 
-    // For a child that gets no keys. It is created closed, so the parent does not take its prefix.
-    // Returns what the operator must know.
+    // Creates a child whose keys are not restored. It stays closed, so that writes to its prefix
+    // are refused, and do not end up in the parent. Returns what the operator must know about it.
     Task<Result<std::string>> reserve() {
         Settings& settings = plan_.manifest.settings;
         const Result<Settings> present = co_await calls_.settings_of(name_);
@@ -112,7 +114,8 @@ public:
         co_return Restored{name_, plan_.moment};
     }
 
-    // These come last: a limit would evict during the fill, and a journal would double it.
+    // Applies the settings that do not place the keyspace. They come after the fill, because a
+    // memory limit would evict keys during it, and a journal would store them a second time.
     Task<Result<void>> give_settings() {
         World& world = calls_.world();
         for (const auto due = world.mono_now() + 1min; !was_done_ && plan_.begins_as_primary();) {
@@ -123,17 +126,17 @@ public:
             }
             co_await world.sleep_for(200ms);  // A child is still opening.
         }
-        Settings rest = without(plan_.manifest.settings,
-                                {"partitions", "regions", "home", "replication", "access", "allow",
-                                 "parent", "prefix", kFactsSetting});
         if (was_done_) {
             co_return Result<void>();
         }
+        Settings rest = without(plan_.manifest.settings,
+                                {"partitions", "regions", "home", "replication", "access", "allow",
+                                 "parent", "prefix", kFactsSetting});
         co_return co_await settle(std::move(rest));
     }
 
-    // One region of an active keyspace has taken the fill. It waits until the node's own has it
-    // too.
+    // Opens the keyspace to clients. The fill of an active keyspace has gone to one region only, so
+    // this then waits until the region of the node that is asked has it too.
     Task<Result<void>> open() {
         if (was_done_) {
             co_return Result<void>();
@@ -203,7 +206,8 @@ private:
                                "--keyspace and --as under another name, or drop it");
     }
 
-    // A client may have written between the first look and the closing.
+    // Closes an existing keyspace to clients, and checks again that it is empty: a client may have
+    // written since inspect().
     Task<Result<void>> close() {
         const std::string before = access_;
         CO_TRY(co_await calls_.set(name_, "access=closed"));
@@ -218,8 +222,9 @@ private:
         co_return co_await copies_.empty();
     }
 
-    // This cluster may lack the regions, or the room for so many partitions. It never does without
-    // the pin. Under another name, a child is a keyspace of its own.
+    // Creates the keyspace, closed. This cluster may lack the regions of the backup, or the room
+    // for so many partitions, and then it does without those settings. It never does without the
+    // pin. A child that is restored under another name becomes a keyspace of its own.
     Task<Result<void>> create() {
         Settings settings = with(plan_.manifest.settings, Names(std::begin(admin::kPlacingSettings),
                                                                 std::end(admin::kPlacingSettings)));
@@ -251,7 +256,8 @@ private:
         } else {
             CO_TRY(made);
         }
-        CO_TRY(co_await calls_.settings_of(name_));  // The node knows it then.
+        // This waits until the node knows the keyspace.
+        CO_TRY(co_await calls_.settings_of(name_));
         co_return Result<void>();
     }
 
@@ -262,7 +268,8 @@ private:
         note(fmt::format("does without {:.60}: {}.", word, why));
     }
 
-    // The keys matter more than a setting that this cluster cannot have.
+    // Sets each of the wanted settings that differs. One that the cluster refuses is only noted,
+    // because the keys matter more than a setting.
     Task<Result<void>> settle(Settings wanted) {
         const Settings present = CO_TRY(co_await calls_.settings_of(name_));
         for (const std::string& word : wanted) {
@@ -279,7 +286,8 @@ private:
         co_return Result<void>();
     }
 
-    // It reads the next batch while the cluster takes one.
+    // Writes the keys, going on after the last step of an earlier attempt. It reads the next batch
+    // from the files while the cluster takes the previous one.
     Task<Result<void>> fill() {
         const commands::FillCursor cursor = CO_TRY(co_await copies_.fill_cursor());
         commands::Fill batch{.run = plan_.run(), .from = cursor.position};
@@ -333,11 +341,11 @@ struct WholeRestore {
     const RestoreOptions& options;
     const Reporter& reporter;
     bool is_cluster = false;
-    // The users of a cluster's backup have their rights by these names.
+    // The keyspaces of a cluster's backup. Its users have their rights under these names.
     std::vector<Reference> of_cluster = {};
     std::deque<KeyspaceRestore> each = {};
     std::deque<KeyspaceRestore> without_keys = {};  // Children that are only reserved.
-    std::set<std::string> taken = {};               // The identities that have had their turn.
+    std::set<std::string> taken = {};               // Identities that have been handled already.
     RestoreOutcome outcome = {};
 
     void lack(const std::string& what) {
@@ -378,7 +386,8 @@ struct WholeRestore {
         co_return Result<void>();
     }
 
-    // Makes the plan that of a child with these names. Returns false if it must be left out.
+    // Turns the plan into that of a child with this name and parent. Returns false if the child
+    // must be left out, because one that is planned already has an overlapping prefix.
     bool adopt(Plan& plan, const std::string& name, const std::string& parent) const {
         plan.manifest.keyspace = name;
         replace_setting(plan.manifest.settings, "parent", parent);
@@ -389,7 +398,7 @@ struct WholeRestore {
         return true;
     }
 
-    // Changes nothing.
+    // Adds a keyspace and its children to the restore, and checks them. It changes nothing.
     Task<Result<void>> add(std::string name, Plan plan) {
         const Facts facts = Facts::of(plan.manifest);
         CO_TRY(co_await take_later_pin(plan, plan.manifest.keyspace, facts.identity));
@@ -407,7 +416,9 @@ struct WholeRestore {
         co_return Result<void>();
     }
 
-    // A wrong moment fails the whole restore, before it has changed anything.
+    // A keyspace without any backup is only reported as lacking. But if it was saved, and has no
+    // backup for the moment that was asked for, the whole restore fails before it has changed
+    // anything.
     Task<Result<void>> add_of_cluster(const Reference& keyspace, bool was_saved) {
         if (keyspace.is_left_out || !taken.insert(keyspace.identity).second) {
             co_return Result<void>();  // Its parent may have brought it.
@@ -428,7 +439,8 @@ struct WholeRestore {
         co_return Result<void>();
     }
 
-    // A child that the cluster's backup does not know must not get the name of one that it knows.
+    // Chooses the name of a child. A child that the cluster's backup does not know must not get the
+    // name of a keyspace that it does know, since users have rights under that name.
     Task<std::string> name_for(const KeyspaceRestore& parent, const Reference& child) {
         if (auto present = co_await child_with_prefix(calls, parent.name(), child.settings)) {
             co_return *std::move(present);

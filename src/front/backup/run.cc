@@ -21,8 +21,9 @@ using admin::value_in;
 namespace {
 
 constexpr std::string_view kNoJournal = "journal=0s";
-// A run lends this to a keyspace that has no journal. The length is unusual, so any
-// later run knows that it must take the journal back.
+// A consistent base needs a journal, so a run lends one to a keyspace that has none, and takes it
+// back afterwards. The length is one that no operator would choose. By that, a later run knows the
+// journal that a killed run has left behind.
 constexpr std::string_view kLentJournal = "journal=1441m";
 
 constexpr Duration kPageWait = 100ms;
@@ -30,9 +31,11 @@ constexpr Duration kStalledAfter = 1min;
 constexpr Duration kAheadFrom = 5s;  // Sound clocks differ by less.
 constexpr int kBaseAttemptsMax = 3;
 constexpr std::size_t kOmittedMax = 20;  // In a manifest. The run itself names all.
-// A journal below this never outgrows its base, however small that is.
+// A backup gets a new base when its changes outgrow the old one, but not before they reach this
+// size. Else a small keyspace would get a new base in every run.
 constexpr std::uint64_t kJournalBytesFree = std::uint64_t{1} << 20;
-constexpr std::uint64_t kCostOfAFile = std::uint64_t{4} << 10;  // Many tiny ones count too.
+// Added per file, so that many tiny files count too.
+constexpr std::uint64_t kCostOfAFile = std::uint64_t{4} << 10;
 
 // The run of one keyspace.
 class KeyspaceRun {
@@ -127,7 +130,8 @@ private:
         }
     }
 
-    // It is plain, so that `distkv audit verify` can read it.
+    // Stores the signatures of an audited keyspace beside its backup. The file is not sealed, so
+    // that `distkv audit verify` can read it.
     Task<Result<void>> keep_anchor() {
         if (value_in(settings_, "audit") != "on") {
             co_return Result<void>();
@@ -140,7 +144,8 @@ private:
                                       admin::to_json(anchor).line() + '\n');
     }
 
-    // A wrong key is an error: a place has one key.
+    // Returns the backup to go on from, or nullopt if there is none that is whole. A wrong key is
+    // an error instead, because all files of a place have the same key.
     Result<std::optional<Manifest>> last_backup() {
         const Folder folder = TRY(Folder::open(archive_, options_.keyspace));
         const std::vector<std::string> backups = folder.backups();
@@ -161,7 +166,8 @@ private:
         return TRY(std::move(last));
     }
 
-    // The operator may have given it a journal of its own meanwhile.
+    // Removes the journal only if it is still the lent one. The operator may have given the
+    // keyspace a journal of its own meanwhile.
     Task<Result<void>> take_journal_back() {
         const Settings now = CO_TRY(co_await calls_.settings_of(options_.keyspace));
         if (std::ranges::count(now, kLentJournal) > 0) {
@@ -170,7 +176,8 @@ private:
         co_return Result<void>();
     }
 
-    // The old backup goes on until the new one begins, so that no moment lies between them.
+    // Extends the last backup, and makes a new base if that is due. The old backup is then extended
+    // once more, past the beginning of the new one, so that no moment lies between the two.
     Task<Result<void>> go_on_from(std::optional<Manifest> last) {
         CO_TRY(co_await extend(last));
         if (last && !options_.is_full) {
@@ -190,13 +197,16 @@ private:
         std::optional<Manifest> next = CO_TRY(co_await make_base());
         if (last) {
             CO_TRY(co_await extend(last));
-            // A restore takes the backup that reaches furthest, and the old one may be damaged.
+            // A restore takes the backup that reaches furthest. That should be the new one, since
+            // the old one may be damaged.
             CO_TRY(co_await extend(next));
         }
         co_return Result<void>();
     }
 
-    // Leaves nullopt if the backup cannot go on. An active one may follow a region that is down.
+    // Adds the latest changes to a backup. Leaves nullopt if it cannot go on, so that the caller
+    // makes a new base. For an active keyspace any error counts as that, because its backup follows
+    // one region, which may be down.
     Task<Result<void>> extend(std::optional<Manifest>& backup) {
         if (!backup || backup->cursor.empty()) {
             backup.reset();
@@ -230,9 +240,12 @@ private:
         }
     }
 
-    // Returns a stamp that no earlier write is above. After a wrong clock, one partition's stamps
-    // may be far ahead of the others'. No mark passes them then, and only a scan finds those
-    // writes.
+    // Returns a stamp that no earlier write is above. The backup is complete once the journal's
+    // mark has passed it.
+    //
+    // After a wrong clock, the stamps of one partition may be far ahead of the others'. The mark
+    // would then not pass them for a long time, and only a scan finds those writes. In that case
+    // this sets `is_ahead_`, and fails.
     Task<Result<Hlc>> newest_stamp(const admin::CopiesClient& copies) {
         const service::NamedKeys none;
         const Hlc newest = CO_TRY(co_await copies.read(none)).now;
@@ -250,7 +263,8 @@ private:
                        newest);
     }
 
-    // A change to primary waits for a dead region, and there is no journal until it has ended.
+    // Whether the keyspace is still changing from active to primary. That change waits for a dead
+    // region, and the keyspace has no journal until it has ended.
     Task<Result<bool>> is_still_active() {
         const auto details =
             CO_TRY(co_await calls_.ask(admin::kDescribeKeyspace, {options_.keyspace}));
@@ -402,7 +416,8 @@ Task<Result<void>> run_for(Calls& calls, const Archive& archive, RunOptions opti
     KeyspaceRun one(calls, archive, options, reporter);
     if (const Result<void> whole = co_await one.add_to(outcome); !whole) {
         if (one.is_in_anothers_place()) {
-            co_return whole;  // So the other cluster's backups are not pruned either.
+            // Failing the whole run also keeps it from pruning the other cluster's backups.
+            co_return whole;
         }
         outcome.lacks += fmt::format("{}keyspace {}: {}", outcome.lacks.empty() ? "" : "; ",
                                      options.keyspace, whole.error().detail);
@@ -423,7 +438,8 @@ Task<Result<void>> run_for_family(Calls& calls, const Archive& archive, RunOptio
     co_return Result<void>();
 }
 
-// Its manifest comes last. The list that release 1.0 reads has only keyspaces with a backup.
+// Backs up all keyspaces, and then writes the cluster's manifest. Its plain list of names, which
+// release 1.0 reads, has only the keyspaces that do have a backup here.
 Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOptions options,
                                    const Reporter& reporter, Outcome& outcome) {
     const Folder folder = CO_TRY(Folder::open(archive, {}));

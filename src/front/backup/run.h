@@ -9,7 +9,8 @@ namespace distkv::backup {
 struct RunOptions {
     std::string keyspace = {};  // Empty: all, and the users and functions of the cluster.
     bool is_full = false;
-    // A base from before this gets a successor, so that it can be pruned one day.
+    // If the base is older than this, the run makes a new one, so that the old one can be pruned
+    // later.
     WallTime oldest = {};
     bool takes_children = true;
     bool skips_pinned = false;  // A run for all leaves out those that are pinned elsewhere.

@@ -134,9 +134,10 @@ Task<void> note_silence(World& world, const S3Bucket& bucket) {
     }
 }
 
-// Every request may be repeated.
+// Retries with growing pauses. That is safe, because every request that this store makes is
+// idempotent.
 Task<Result<HttpCallResult>> ask_s3(World& world, const S3Bucket& bucket, HttpQuestion& question) {
-    const time::Budget budget = time::Budget::starting(world.mono_now(), kS3CallTimeout);
+    const time::Budget budget = world.budget(kS3CallTimeout);
     world::Scope notes(world.scheduler());
     notes.spawn("note_silence", note_silence(world, bucket));
     Duration pause = std::chrono::milliseconds(500);
@@ -205,8 +206,8 @@ private:
         return fmt::format("/{}/{}{}", bucket_.name, bucket_.prefix, path);
     }
 
-    // It has a world of its own: the caller's trusts the cluster's authority, and may show a
-    // user's certificate.
+    // Each call runs in a world of its own. The caller's world trusts the cluster's authority
+    // instead of the public ones, and may present a user's certificate.
     Result<Bytes> call(HttpQuestion question) const {
         question.endpoint = bucket_.endpoint;
         question.host = bucket_.host;

@@ -23,8 +23,8 @@ Bytes sha256_of(ByteView bytes);
 
 Bytes seal(ByteView plain, const std::optional<Key>& key);
 
-// kCorrupt: the file is damaged. kInvalid: the key does not fit, is missing, or is needless. The
-// detail goes on after the name of the file.
+// Fails with kCorrupt if the file is damaged, and with kInvalid if the key is wrong, missing or
+// needless. The error's text is written to follow the name of the file.
 Result<Bytes> unseal(ByteView sealed, const std::optional<Key>& key);
 
 }  // namespace distkv::backup

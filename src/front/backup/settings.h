@@ -32,7 +32,7 @@ inline bool is_pin(std::string_view allow) {
     return !allow.empty() && allow != "any";
 }
 
-// Whether a setting of names and commas has that name.
+// Whether a list of names with commas between them contains `name`.
 inline bool lists(std::string_view names, std::string_view name) {
     return fmt::format(",{},", names).contains(fmt::format(",{},", name));
 }
@@ -57,7 +57,8 @@ inline Task<Result<std::vector<admin::ChildWords>>> children_of(admin::Calls& ca
     co_return children;
 }
 
-// A child may have been renamed since its backup. Its prefix tells which it is.
+// Returns the present name of the parent's child that has the prefix in `settings`. A child may
+// have been renamed since its backup, but its prefix still tells which one it is.
 inline Task<std::optional<std::string>> child_with_prefix(admin::Calls& calls, std::string parent,
                                                           admin::Settings settings) {
     const auto present = co_await children_of(calls, std::move(parent));
@@ -69,8 +70,9 @@ inline Task<std::optional<std::string>> child_with_prefix(admin::Calls& calls, s
     co_return std::nullopt;
 }
 
-// A node of release 1.0 tells the id only in a cursor, and that comes with a page of keys. If they
-// may not be read, the keyspace gets an identity that no backup has.
+// Returns the identity of a keyspace (facts.h). A node of release 1.0 reveals the id only in a
+// cursor, which comes with a page of keys. If the pin forbids reading those here, the keyspace gets
+// an identity that no backup has.
 inline Task<std::string> identify(admin::Calls& calls, const Archive& archive, std::string cluster,
                                   admin::ChildWords keyspace) {
     std::string unknown = keyspace.name + "@unknown";

@@ -62,7 +62,8 @@ struct Verifier {
         return {};
     }
 
-    // Only a wrong key is an error.
+    // Damaged backups are noted and counted, so that all of them are found in one pass. Only a
+    // wrong key ends the check with an error.
     Result<void> check_folder(const Folder& folder) {
         const std::vector<std::string> backups = folder.backups();
         const auto check = [&](const std::string& name) -> Result<void> {
@@ -116,22 +117,24 @@ Result<std::set<std::string>> bases_in_use(const Archive& archive) {
         if (!plan && plan.error().code != Errc::kNotFound && !is_unreadable(plan.error())) {
             return std::unexpected(plan.error());
         }
-        if (plan && bases
-                        .insert(plan->folder.keyspace() + '/' +
-                                time_in_name(plan->manifest.from.physical()))
-                        .second) {
+        if (!plan) {
+            continue;
+        }
+        const std::string from = time_in_name(plan->manifest.from.physical());
+        if (bases.insert(plan->folder.keyspace() + '/' + from).second) {
             wanted.append_range(Facts::of(plan->manifest).children);
         }
     }
     return bases;
 }
 
-// Receipts come first, then manifests. If it is killed, files are left over, but no backup lacks
-// one.
+// Returns the files to remove, in a safe order: receipts, then manifests, then data. If pruning is
+// killed, some files are left over, but no manifest lacks its data, and no receipt its manifest.
 Result<std::vector<std::string>> needless_in(const Folder& folder, const std::string& oldest,
                                              const std::set<std::string>& in_use) {
     const std::vector<std::string> backups = folder.backups();
-    TRY(folder.check_has_newest());  // Its files are needed if it is put back.
+    // The files of a lost manifest must stay, in case it is put back.
+    TRY(folder.check_has_newest());
     std::set<std::string> kept;
     for (std::size_t i = 0; i < backups.size(); ++i) {
         if (i + 1 == backups.size() || until_in(backups[i]) >= oldest ||
@@ -200,7 +203,8 @@ Result<std::vector<Folder>> folders_of(const Archive& archive, const std::string
 
 Result<Verified> verify(const Archive& archive, const std::string& keyspace,
                         const Reporter& reporter, bool is_deep) {
-    // A pack is older than any backup that names it, so packs are listed last.
+    // A pack is written before any backup that names it. So packs are listed after the backups, or
+    // one that a concurrent run has just added would seem to be missing.
     const std::vector<Folder> folders = TRY(folders_of(archive, keyspace));
     Verifier all{archive, reporter, is_deep, TRY(archive.packs())};
     for (const Folder& folder : folders) {

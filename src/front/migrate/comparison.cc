@@ -11,7 +11,11 @@
 
 namespace distkv::migrate {
 
-// Sums up what a key holds, however it is cut into pieces. It is good only within one process.
+// A Digest sums up what a key holds, in a way that does not depend on how the key is cut into
+// pieces. It uses std::hash, so it is valid only within one process.
+//
+// It leaves out what Redis does not reliably tell its replicas: consumers without pending entries,
+// the times and counts of deliveries, and how many entries a group has read.
 //
 // It leaves out what Redis does not reliably tell its replicas: consumers without pending entries,
 // the times and counts of deliveries, and how many entries a group has read.
@@ -103,7 +107,8 @@ constexpr std::size_t kLargeKeyBytes = std::size_t{4} << 20;
 constexpr std::size_t kLargeKeysMax = 256;
 constexpr Duration kRestAfterRound = std::chrono::milliseconds(500);
 
-// Each side hides a key by its own clock.
+// Treats a key that has expired by `now_ms` as missing. Each side hides an expired key by its own
+// clock, so both are judged by the later of the two.
 Digest as_of(std::uint64_t now_ms, const Digest& digest) {
     const std::uint64_t gone_ms =
         std::min(digest.expires_ms.value_or(UINT64_MAX), digest.emptied_ms.value_or(UINT64_MAX));

@@ -18,10 +18,12 @@ public:
 
     void touch(ByteView key);
 
-    // Each does a bounded part. `applied` has the places that the keyspace has reached.
-    // They fail with kInvalid, naming the key, if one differs for good.
+    // sweep_on() and compare_some() each do a bounded amount of work. `applied` has the positions
+    // in the source's commands that the keyspace has reached. All three fail with kInvalid, naming
+    // the key, if one differs although both sides have had the same commands.
     Task<Result<void>> sweep_on(Shards& source);
-    // Takes open keys in rounds, with a rest after each. It keeps up with touch().
+    // Compares open keys in rounds, with a rest after each round. It takes at least as many keys as
+    // touch() has opened since the last call, so that it keeps up.
     Task<Result<void>> compare_some(Shards& source, std::span<const ReplicaPosition> applied);
     // Takes all open keys.
     Task<Result<void>> compare_rest(Shards& source, std::span<const ReplicaPosition> applied);
@@ -40,7 +42,9 @@ private:
     std::size_t swept_shards_ = 0;
     std::optional<Bytes> source_cursor_ = "0";
     std::optional<Bytes> keyspace_cursor_ = "snapshot";
-    // With an offset of its shard, the key differed by then. A command up to there must explain it.
+    // The open keys. One with an offset was found to differ when its shard was at that offset. That
+    // is no error yet, since the keyspace may be behind. But if no command up to that offset
+    // touches the key, the difference is real.
     std::map<Bytes, std::optional<std::uint64_t>, std::less<>> open_;
     std::size_t open_bytes_ = 0;
     std::set<Bytes> large_;  // DUMP of these stalls the source. They wait for compare_rest().

@@ -1,5 +1,7 @@
-// A change tells a result, so most can be said twice, or to a key that is already ahead. For the
-// others the key is read again.
+// Writes changes as commands of Redis 7, in RESP. It does no I/O.
+//
+// A change states a result and not an operation, so most changes can be written twice, or to a key
+// that is already ahead of them. For the others, the Exporter reads the key again.
 
 #include "migrate/export.h"
 
@@ -38,7 +40,8 @@ public:
 
 private:
     using Id = commands::stream_parts::Id;
-    // The entries come last, but Redis needs them first. So the rest waits.
+    // The parts of a stream arrive with the entries last, but Redis needs the entries first. So the
+    // other parts wait here.
     struct Stream {
         commands::stream_parts::Head head;
         std::uint64_t length = 0;
@@ -204,7 +207,8 @@ void RedisWriter::add_entry(const parts::Entry& entry) {
     ++stream_.length;
 }
 
-// An entry may be pending though it is deleted. XCLAIM needs it, so it is there for a moment.
+// An entry may be pending although it has been deleted. XCLAIM can only make an existing entry
+// pending, so an empty one is added with that id, and end_stream() removes it again.
 void RedisWriter::add_placeholders(std::optional<Id> below) {
     auto& pending = stream_.pending;
     for (auto each = stream_.written ? pending.upper_bound(*stream_.written) : pending.begin();
@@ -213,7 +217,8 @@ void RedisWriter::add_placeholders(std::optional<Id> below) {
     }
 }
 
-// XDEL raises the highest deleted id, and XTRIM does not.
+// Placeholders before the first real entry are removed by XTRIM, which unlike XDEL does not raise
+// the stream's highest deleted id.
 void RedisWriter::end_stream() {
     add_placeholders(std::nullopt);
     const Stream stream = std::exchange(stream_, {});
@@ -276,9 +281,9 @@ private:
     RedisWriter writer_;
     bool is_done_ = false;
     std::string cursor_ = "snapshot";
-    std::optional<Hlc> mark_;  // Until there is one, any key may be ahead.
+    std::optional<Hlc> mark_;  // The journal's. Until there is one, any key may be ahead.
     std::map<Bytes, Ahead> ahead_;
-    std::optional<Hlc> end_;  // No write is above it.
+    std::optional<Hlc> end_;  // Set once the keyspace is read-only. No write is above it.
     MonoTime looks_at_;
 };
 
@@ -346,9 +351,12 @@ void Exporter::add(const model::Change& change) {
     }
 }
 
-// The elements of a list have no names in Redis, and XADD only appends. Redis may have expired a
-// key whose lifetime was changed just in time. A field's new lifetime comes with its value.
-// The journal has siblings, where Redis is to get what their merge function makes of them.
+// Whether a change cannot be written as it is, so that its key must be read again as a whole: the
+// elements of a list have no names in Redis, and XADD can only append. Redis may already have
+// expired a key whose lifetime was extended just in time. And the journal has siblings, whereas
+// Redis must get what their merge function makes of them.
+//
+// A field's new lifetime needs no reading, because it comes with the field's value.
 bool Exporter::needs_reading(const model::Change& change) const {
     const auto type = static_cast<Type>(change.type);
     const auto ahead = ahead_.find(change.key);
@@ -424,7 +432,9 @@ Task<Result<void>> Exporter::read_again(Words keys) {
     co_return Result<void>();
 }
 
-// A partition answers for its cursor only once it knows the new setting.
+// Finds the stamp at which the export may end, once the keyspace is read-only. Asking for the fill
+// cursor first makes sure that no partition still takes writes, since each answers that only when
+// it knows the new setting.
 Task<Result<void>> Exporter::look_for_end() {
     const MonoTime now = from_.world().mono_now();
     if (end_ || now < looks_at_) {

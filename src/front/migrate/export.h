@@ -8,7 +8,8 @@ namespace distkv::migrate {
 
 struct Export {
     const Keyspace& from;
-    // It then also writes the changes, until the keyspace takes no more and all are written.
+    // With this it also writes the changes, until the keyspace is read-only and all of them are
+    // written.
     bool follows = false;
     std::function<Result<void>(ByteView commands)> write;
     Report report;

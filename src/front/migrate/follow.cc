@@ -15,8 +15,10 @@ constexpr Duration kBeatEvery = 200ms;
 constexpr Duration kCommandsPatience = 50ms;
 constexpr Duration kConnectsAgainAfter = 1s;
 constexpr Duration kChecksSlotsEvery = 5s;
-constexpr std::size_t kIsBehindAtBytes = std::size_t{512} << 10;  // It then compares nothing.
-// `finish` needs a source without writes for so long, and waits so long for that.
+// If this much arrives in one turn, the import is behind, and compares nothing until it has caught
+// up.
+constexpr std::size_t kIsBehindAtBytes = std::size_t{512} << 10;
+// `finish` needs the source to have had no write for kQuietFor, and waits kQuietWithin for that.
 constexpr Duration kQuietFor = 500ms;
 constexpr Duration kQuietWithin = 3s;
 constexpr Duration kFinishIsGoneAfter = 3s;
@@ -46,8 +48,9 @@ struct Connections {
     world::Scope acknowledgements;
 };
 
-// A master sends no commands before the first ACK. It also hangs up on a silent replica, and the
-// copy of another shard may take long.
+// Acknowledges the offset for as long as the connection lasts. A master sends no commands before
+// the first ACK. It also hangs up on a silent replica, and this one may be busy for long with the
+// copy of another shard.
 Task<void> acknowledge(World& world, Replication& replica) {
     for (;; co_await world.sleep_for(kAcknowledgesEvery)) {
         const Words ack{"REPLCONF", "ACK", std::to_string(replica.applied)};
@@ -57,8 +60,9 @@ Task<void> acknowledge(World& world, Replication& replica) {
     }
 }
 
-// Clients see a child's keys in its parent, but no comparison does. A child may be created and
-// written at any time, since only the parent is closed.
+// Refuses a keyspace whose children have keys. Clients would see those keys in the parent, but the
+// comparison does not. A child may be created and written at any time, since only the parent is
+// closed.
 Task<Result<void>> check_children_are_empty(const Keyspace& into) {
     const std::vector<Keyspace::Child> children = CO_TRY(co_await into.children());
     for (const Keyspace::Child& each : children) {
@@ -185,7 +189,8 @@ Task<void> Follower::beat() {
 
 void Follower::take_request(const Bytes& note) {
     const Bytes request = note.substr(0, note.find(' '));
-    note_.answered = request_ ? note_.answered : request;  // The first is for an earlier run.
+    // Whatever request is found first was meant for an earlier run, so it counts as answered.
+    note_.answered = request_ ? note_.answered : request;
     request_ = request;
     requested_at_ = std::exchange(request_note_, note) == note ? requested_at_ : world_.mono_now();
 }
@@ -204,7 +209,8 @@ Task<Result<void>> Follower::connect_and_follow() {
                    .acknowledgements = world::Scope(world_.scheduler())};
     CO_TRY(co_await synchronize(to));
     for (MonoTime checked_at = world_.mono_now(); !fenced_;) {
-        // No command tells of an empty slot that moves to a master which is not followed.
+        // An empty slot may move to a master that is not followed, and no command would tell of
+        // that. So the slots are checked now and then.
         if (world_.mono_now() > checked_at + kChecksSlotsEvery) {
             CO_TRY(co_await to.source.check_unchanged(world_));
             checked_at = world_.mono_now();
@@ -223,7 +229,8 @@ Task<Result<void>> Follower::connect_and_follow() {
     co_return std::unexpected(*fenced_);
 }
 
-// Either all shards go on where they were, or all are copied.
+// Asks each shard for its commands. Either all shards go on where they were, or all are copied
+// anew, because the keyspace cannot be emptied for one shard alone.
 Task<Result<void>> Follower::synchronize(Connections& to) {
     if (!std::ranges::all_of(to.source.sources, &SourceFacts::has_absolute_times, &Source::facts)) {
         co_return fail(Errc::kInvalid,
@@ -244,7 +251,8 @@ Task<Result<void>> Follower::synchronize(Connections& to) {
             answer.error().detail += may_pass(answer.error()) ? "" : "; only --follow needs PSYNC";
             co_return std::unexpected(answer.error());
         }
-        // A new master may lack the end of a turn. Its offsets and cursors of SCAN are its own.
+        // A new master of the shard may lack the end of a turn that must be repeated. It also has
+        // offsets and cursors of SCAN of its own, so the comparison begins again.
         const bool is_new = answer->place.history != places[i].history;
         if (answer->sends_rdb ? i > 0 && !copies : is_new && places[i].turn_end > 0) {
             co_return start_over(masters_[i], "cannot go on where the import was");
@@ -281,8 +289,11 @@ std::unexpected<Error> Follower::start_over(const Master& shard, ByteView why) {
                 shard.server.endpoint, why);
 }
 
-// Takes a turn's bytes from each shard, and returns their number. With several shards, the note
-// says where the turn ends before any of its steps is written.
+// Takes one *turn*: the bytes that have arrived from each shard, in the order of the shards.
+// Returns their number.
+//
+// Steps are numbered in that order, and a later run must give them the same numbers. So with
+// several shards, the note records where the turn ends before any of its steps is written.
 Task<Result<std::size_t>> Follower::receive_some(Connections& to, Duration patience) {
     const bool repeats = std::ranges::any_of(
         note_.places, [](const ReplicaPosition& each) { return each.turn_end > 0; });
@@ -316,9 +327,9 @@ Task<Result<std::size_t>> Follower::apply_some(Connections& to, Duration patienc
         wire::RespArguments words;
         for (Found found{}; (found = commands.find(words)) != Found::kNothingYet;) {
             if (found == Found::kError) {
-                co_return fail(
-                    Errc::kInvalid,
-                    "a command of the source is too large, or damaged: " + commands.error().detail);
+                co_return fail(Errc::kInvalid,
+                               "a command of the source is too large, or damaged: {}",
+                               commands.error().detail);
             }
             CO_TRY(co_await apply(words, masters_[i], places[i]));
             places[i].offset = to.replicas[i].received - commands.pending();
@@ -364,7 +375,8 @@ Task<Result<void>> Follower::apply(wire::RespArguments words, const Master& from
     co_return Result<void>();
 }
 
-// Commands carry no time. So it asks the source for its offsets, and sees when it has reached them.
+// Replicated commands carry no time. So the lag is measured by asking the source for its offsets
+// now and then, and seeing how much later the keyspace reaches them.
 Task<Result<void>> Follower::measure_lag(Connections& to) {
     if (world_.mono_now() >= probed_at_ + kBeatEvery && to.probes.size() < kProbesMax) {
         probed_at_ = world_.mono_now();
@@ -399,7 +411,8 @@ Task<Result<void>> Follower::catch_up(Connections& to) {
     co_return Result<void>();
 }
 
-// Returns false if the source does not come to rest. Keys may go on expiring there.
+// Waits until the source has had no writes for a while, and all keys have been found equal. Returns
+// false if it does not come to rest in time. Keys that expire there do not count as writes.
 Task<Result<bool>> Follower::become_equal(Connections& to) {
     CO_TRY(co_await catch_up(to));
     MonoTime due = world_.mono_now() + kQuietWithin;

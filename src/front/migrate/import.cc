@@ -106,7 +106,7 @@ Task<Result<Words>> load_server(const Import& import, const Server& server, Load
         const Words its = CO_TRY(co_await load_shard(import, shards, i, load));
         libraries.insert(its.begin(), its.end());
     }
-    // A key that has moved to a shard that was copied already is in no copy.
+    // A key that has moved meanwhile to a shard that was copied already would be in no copy.
     CO_TRY(co_await shards.check_unchanged(world));
     co_return Words(libraries.begin(), libraries.end());
 }
@@ -148,8 +148,9 @@ Task<Result<Imported>> import_once(const Import& import, Server source) {
     co_return co_await end_import(import, load, co_await load_server(import, source, load));
 }
 
-// `distkv import finish` only asks. The process that follows knows what is left to compare, and
-// opens the keyspace. `distkv import status` only reads its note.
+// `distkv import finish` only leaves a request in the keyspace. The process that follows the source
+// answers it, because only that one knows what is left to compare, and it also opens the keyspace.
+// `distkv import status` only reads the note of that process.
 
 namespace {
 

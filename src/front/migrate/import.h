@@ -8,7 +8,8 @@ namespace distkv::migrate {
 
 struct Import {
     const Keyspace& into;
-    // If it is unset, that is 0, and a key in any other database stops the import.
+    // The source's database. If it is unset, database 0 is taken, and a key in any other one stops
+    // the import.
     std::optional<std::uint64_t> database;
     Report report;
 };
@@ -31,8 +32,8 @@ struct RdbFile {
 // Checks the whole file before it changes anything.
 Task<Result<Imported>> import_file(const Import& import, RdbFile file);
 Task<Result<Imported>> import_once(const Import& import, Server source);
-// Returns once finish_import() has had it open the keyspace. It goes on where an earlier call,
-// in any process, has stopped.
+// Copies the source and follows its writes. It returns after finish_import() has asked it to open
+// the keyspace. It goes on where an earlier call has stopped, even one of another process.
 Task<Result<Imported>> import_and_follow(const Import& import, Server source);
 
 struct ImportStatus {

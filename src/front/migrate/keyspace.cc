@@ -60,7 +60,7 @@ Task<Result<std::optional<Bytes>>> Keyspace::note(std::string name) const {
     co_return text;
 }
 
-// Only RESP has functions.
+// The HTTP API cannot load functions, so this connects to a node's port for RESP.
 Task<Result<void>> Keyspace::add_libraries(const Words& codes) const {
     if (codes.empty()) {
         co_return Result<void>();

@@ -13,7 +13,8 @@ constexpr Duration kSilenceMax = 60s;  // Redis gives a replica a sign of life e
 constexpr std::size_t kReceivedBytesMax = std::size_t{1} << 20;
 constexpr std::size_t kWholeReplyBytesMax = std::size_t{32} << 20;
 
-// A redirect counts too: whoever connects again finds out what has become of the cluster.
+// A redirect counts as "not now" too, because the import finds out what has become of the cluster
+// when it connects again.
 bool says_not_now(ByteView error) {
     constexpr ByteView kCodes[] = {"LOADING",  "NOMASTERLINK", "MASTERDOWN", "BUSY ",
                                    "TRYAGAIN", "CLUSTERDOWN",  "MOVED ",     "ASK "};
@@ -36,7 +37,7 @@ Task<Result<Link>> Link::open(World& world, Server server) {
         if (server.user == "default") {
             words.erase(words.begin() + 1);  // Redis 5 has no users.
         }
-        // The server's error may repeat the password.
+        // The server's error is not passed on, because it may repeat the password.
         if (const Result<Words> said = co_await link.ask(std::move(words)); !said) {
             co_return may_pass(said.error())
                 ? std::unexpected(said.error())

@@ -20,7 +20,8 @@ inline bool may_pass(const Error& error) {
     return error.code == Errc::kRetry || error.code == Errc::kUnknown;
 }
 
-// An error reply is kInvalid, or kRetry if it says "not now". After others the link is of no use.
+// An error reply becomes kInvalid, or kRetry if it means "not now". After any other error the link
+// cannot be used any more.
 class Link {
 public:
     static Task<Result<Link>> open(World& world, Server server);

@@ -24,7 +24,8 @@ std::unexpected<Error> may_evict(const Keyspace& into) {
                 into.name());
 }
 
-// Steps that each fit the limits of a request may exceed them together. No step runs twice.
+// Steps that each fit the limits of a request may exceed them together, so a refused batch is
+// halved. That is safe, because a partition skips the steps that it has had.
 Task<Result<void>> fill_in_halves(const Keyspace& into, Fill batch) {
     const Result<void> filled = co_await into.copies().fill(batch);
     if (filled || filled.error().code != Errc::kInvalid || batch.steps.size() < 2) {
@@ -101,7 +102,8 @@ Task<Result<void>> Load::inspect() {
     co_return Result<void>();
 }
 
-// An import that follows changes its note several times a second.
+// Waits to see that the import which has left this note is dead. One that follows its source
+// changes its note several times a second.
 Task<Result<void>> Load::check_ended(Note left) const {
     if (!left.follows || left.stage == Note::Stage::kHasStopped) {
         co_return Result<void>();
@@ -135,7 +137,8 @@ Task<Result<bool>> Load::has_reached(commands::FillCursor wanted) const {
     co_return (cursor.run == wanted.run || cursor.run == 0) && cursor.position >= wanted.position;
 }
 
-// A client may write between inspect() and the closing.
+// Closes or creates the keyspace. It checks again that it is empty, because a client may have
+// written since inspect().
 Task<Result<void>> Load::take_keyspace() {
     const Keyspace& into = import_.into;
     const std::optional<Keyspace::Settings> before = CO_TRY(co_await into.settings());
@@ -159,7 +162,9 @@ Task<Result<void>> Load::begin(std::uint64_t keys_expected) {
     note_.total = keys_expected;
     counts_ = {};
     rewind();
-    // An opened keyspace refuses the first note. The second outlives empty().
+    // The note is written twice. The first write is refused if the keyspace has been opened
+    // meanwhile, and so protects its keys from empty(). The second replaces the note that empty()
+    // has removed.
     CO_TRY(co_await write_note(import_.into, note_));
     CO_TRY(co_await import_.into.copies().empty());
     co_return co_await write_note(import_.into, note_);
@@ -243,7 +248,8 @@ Task<Result<void>> Load::check_not_replaced() {
     co_return Result<void>();
 }
 
-// A batch would notice that too, but none may follow.
+// The next batch would notice such a loss too, but before the keyspace is opened there may be no
+// next batch.
 Task<Result<void>> Load::check_whole() {
     if (!CO_TRY(co_await has_reached(note_.cursor))) {
         co_return fail(Errc::kInvalid,
@@ -254,8 +260,8 @@ Task<Result<void>> Load::check_whole() {
     co_return settings && settings->evicts ? may_evict(import_.into) : Result<void>();
 }
 
-// The note comes first: afterwards none can be written, and no later import may take these keys
-// for leftovers.
+// The note is marked as done before the keyspace opens, because no note can be written afterwards.
+// Without that mark, a later import could take these keys for the leftovers of an unfinished one.
 //
 // A replaced import that was paused after its last check may empty the keyspace at any time, and
 // this may be the replaced one. Only a closed keyspace can be emptied. So the last check is made
@@ -309,7 +315,8 @@ constexpr std::size_t kRdbChunkBytes = std::size_t{256} << 10;
 }  // namespace
 
 Task<Result<SyncAnswer>> ask_to_sync(Link& link, ReplicaPosition from) {
-    // Valkey 9 hangs up on an older replica if it has new types. They must be refused by name.
+    // Valkey 9 hangs up on an older replica if it holds types that are new. Claiming that version
+    // gets the RDB anyway, so that the error can name the key that DistKV cannot hold.
     for (Words words : {Words{"REPLCONF", "capa", "eof", "capa", "psync2"},
                         Words{"REPLCONF", "version", "9.0.0"}}) {
         const Result<Words> said = co_await link.ask(std::move(words));

@@ -9,9 +9,11 @@
 
 namespace distkv::migrate {
 
-// Counts what is in another database. Fails unless the user has chosen one.
+// Counts a key or a write of another database as left out. That is an error unless the user has
+// chosen a database with --db, and so knows that there are others.
 Result<void> leave_out(const Import& import, std::uint64_t database, Imported& counts);
-// Refuses a source with keys that would be left out silently, or says what is.
+// Refuses a source whose other databases have keys, unless the user has chosen one. Then it says
+// which are left out.
 Result<void> check_source(const Import& import, const Shards& source);
 
 class Load {

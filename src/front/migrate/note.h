@@ -5,8 +5,9 @@
 
 namespace distkv::migrate {
 
-// `finish` writes a random request into this note, and the import answers in its own. A blank and
-// the import's last beat follow the request, so the note changes for as long as `finish` waits.
+// `distkv import finish` writes a random request into the note of this name, and the import answers
+// in its own note. The request is followed by a blank and the import's last beat. So the text keeps
+// changing while `finish` waits, and the import can tell that it is alive.
 inline constexpr const char* kFinishNote = "finish";
 
 // A place in the commands that a Redis sends to its replicas.
@@ -29,7 +30,7 @@ struct Note {
     bool follows = false;
     std::uint64_t database = 0;
     std::uint64_t generation = 0;  // One more than that of the import before.
-    // Invariant: every partition has reached this cursor, and so has all before these places.
+    // Every partition has reached this cursor, and so has applied all commands before these places.
     commands::FillCursor cursor = {};
     std::vector<ReplicaPosition> places = {};  // One for each shard, or none.
 
@@ -39,7 +40,8 @@ struct Note {
     Bytes answered = {};     // The last request to finish.
     std::uint64_t rest = 0;  // The keys that were compared for it.
     Bytes problem = {};      // Why that was refused, or why the import has stopped.
-    // How long ago the source had no write that the keyspace lacks now. Release 1.0 does not tell.
+    // The age of the last moment up to which the keyspace has all writes of the source. Release 1.0
+    // does not record it.
     std::optional<std::uint64_t> lag_ms = {};
 };
 

@@ -93,7 +93,7 @@ Task<Result<std::uint64_t>> Source::now_ms() {
 
 Task<Result<Words>> Source::libraries() {
     Words codes;
-    if (facts_.has_absolute_times) {  // Functions are as old as those.
+    if (facts_.has_absolute_times) {  // Functions also came with Redis 7.
         const Words all = CO_TRY(co_await link_.ask({"FUNCTION", "LIST", "WITHCODE"}));
         for (std::size_t i = 1; i < all.size(); ++i) {
             if (all[i - 1] == "library_code" && all[i].starts_with("#!")) {

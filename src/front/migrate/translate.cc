@@ -32,7 +32,8 @@ Result<std::uint64_t> number_at(RespArguments words, std::size_t at) {
     return number ? Result<std::uint64_t>(*number) : refuse("it lacks a number");
 }
 
-// Its condition has held, or it would not be sent.
+// Drops the conditions of SET, such as NX. They have held on the source, or it would not have sent
+// the command.
 Result<Words> step_of_set(ByteView key, ByteView value, RespArguments options) {
     Words step{"SET", Bytes(key), Bytes(value)};
     std::optional<std::uint64_t> expires_ms;
@@ -57,7 +58,8 @@ Result<Words> step_of_set(ByteView key, ByteView value, RespArguments options) {
     return commands::write_piece(change);
 }
 
-// One step for each key: one for all would be a transaction, and clients cannot read yet.
+// Makes one step for each key. One step for all would need a transaction, and atomicity does not
+// matter while clients cannot read the keyspace.
 Result<Steps> steps_of_pairs(RespArguments pairs, RespArguments options) {
     Steps steps;
     for (std::size_t at = 0; at + 1 < pairs.size(); at += 2) {
@@ -88,7 +90,8 @@ Result<Steps> steps_of_restore(RespArguments words) {
     return reader.is_done() ? Result<Steps>(std::move(steps)) : damaged_rdb("it ends too early");
 }
 
-// Redis makes rough trimming exact, but leaves its LIMIT. KEEPREF is the default.
+// Drops the options of XADD and XTRIM that change nothing here. Redis has replaced approximate
+// trimming by an exact bound, but leaves its LIMIT in the command. KEEPREF is the default.
 Words step_of_trimming(RespArguments words) {
     Words step{Bytes(words[0]), Bytes(words[1])};
     RespArguments rest = words.subspan(2);
@@ -194,7 +197,8 @@ Result<Translation> translate_unchecked(RespArguments words, Databases& database
                          "SCRIPT", "PFCOUNT"})) {
         return Translation{};
     }
-    // Valkey waits for its replicas here. The import stops only when the slot shows that it moves.
+    // Valkey replicates this command only to wait for its replicas. The import stops later, if the
+    // slot really moves.
     if (says(name, "CLUSTER") && words.size() > 1 && says(words[1], "SETSLOT")) {
         return Translation{};
     }

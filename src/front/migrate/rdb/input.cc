@@ -156,8 +156,8 @@ Result<Bytes> listpack_value(RdbInput& in) {
                          : damaged_rdb("an item of a listpack has no known form");
 }
 
-// Its size follows, seven bits in a byte. Some versions spend one more byte on 2^14 - 1 and
-// 2^21 - 1, so the bytes are read until they give that size.
+// An item is followed by its own size, seven bits to a byte. Some versions of Redis spend one more
+// byte on the sizes 2^14 - 1 and 2^21 - 1, so the bytes are read until they give the expected size.
 Result<Bytes> listpack_item(RdbInput& in) {
     const std::size_t before = in.rest().size();
     Bytes value = TRY(listpack_value(in));
@@ -188,20 +188,12 @@ Result<Bytes> ziplist_item(RdbInput& in) {
     if (first > 0xf0 && first < 0xfe) {
         return std::to_string(first - 0xf1);
     }
-    switch (first) {
-        case 0xfe:
-            return packed_integer(in, 1);
-        case 0xc0:
-            return packed_integer(in, 2);
-        case 0xf0:
-            return packed_integer(in, 3);
-        case 0xd0:
-            return packed_integer(in, 4);
-        case 0xe0:
-            return packed_integer(in, 8);
-        default:
-            return damaged_rdb("an item of a ziplist has no known form");
+    // These begin integers of 1, 2, 3, 4 and 8 bytes.
+    const std::size_t at = ByteView("\xfe\xc0\xf0\xd0\xe0").find(static_cast<char>(first));
+    if (at == ByteView::npos) {
+        return damaged_rdb("an item of a ziplist has no known form");
     }
+    return packed_integer(in, at < 4 ? at + 1 : 8);
 }
 
 // Unused bytes may follow a value.

@@ -162,7 +162,7 @@ Result<void> RdbReader::read_dump_version(RdbInput& in) {
     return {};
 }
 
-// With `rdbchecksum no` it is 0.
+// A server with `rdbchecksum no` writes 0 instead of a checksum.
 Result<void> RdbReader::read_checksum(RdbInput& in) {
     const std::uint64_t said = TRY(in.little(8));
     step_ = nullptr;
@@ -328,8 +328,8 @@ Result<void> RdbReader::read_element(RdbInput& in) {
     return {};
 }
 
-// Redis puts the expiry before the field, counts it from 1 at the first, and has 0 for none.
-// Valkey puts it behind the value, and has -1 for none.
+// Redis puts the expiry before the field, as 1 plus its distance from the earliest expiry in the
+// hash, or 0 for none. Valkey puts it behind the value, and has -1 for none.
 Result<void> RdbReader::read_expiring_field(RdbInput& in) {
     const std::uint64_t offset_ms = form_ == form::kHashWithLifetimes ? TRY(in.length()) : 0;
     model::Change::Element field{.expires_ms =

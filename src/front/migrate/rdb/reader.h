@@ -13,7 +13,8 @@
 
 namespace distkv::migrate {
 
-// The file tells who owns a pending entry only after all of them, so those of a group are held.
+// An RDB says which consumer owns a pending entry only after it has listed all pending entries of
+// the group. So the reader must hold them in memory, up to this many.
 inline constexpr std::size_t kPendingEntriesMax = 1'000'000;
 
 // Makes a HyperLogLog of a string that is one.
