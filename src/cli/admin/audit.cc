@@ -53,11 +53,8 @@ void print_trace(const audit::Trace& trace, const Output& output) {
                        shown(change.value), causes, mark});
         }
     }
-    if (table.empty()) {
-        output.out << "There is no write in that time; --since looks further back than an hour.\n";
-    } else {
-        table.print(output);
-    }
+    table.print_or("There is no write in that time; --since looks further back than an hour.\n",
+                   output);
     output.out << "\n";
     print_notes(trace.notes, output);
     if (const auto& cone = trace.cone) {

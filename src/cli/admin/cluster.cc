@@ -5,7 +5,7 @@
 
 #include "admin/api/nodes.h"
 #include "cli/admin/verbs.h"
-#include "cli/server/machine.h"
+#include "cli/server/init.h"
 #include "cli/text/format.h"
 #include "cli/text/progress.h"
 #include "node/settings/settings.h"

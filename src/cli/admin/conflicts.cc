@@ -66,10 +66,8 @@ void print_conflict_report(const admin::ConflictReport& all, const Output& outpu
                    has_lost ? conflict_text(one.last->loser) : "",
                    has_lost ? conflict_text(one.last->winner) : ""});
     }
-    if (table.empty()) {
-        output.out << "No key has diverged.\n";
-    } else {
-        table.print(output);
+    table.print_or("No key has diverged.\n", output);
+    if (!table.empty()) {
         output.out << "\nTo bring a loser back: distkv conflicts list KEY, then restore ID\n";
     }
     print_conflict_gaps(all.gaps, output);

@@ -1,5 +1,6 @@
 // `distkv doctor`: the checklist for production (docs/operate/doctor.md).
 #include <ostream>
+#include <ranges>
 
 #include "admin/api/cluster.h"
 #include "admin/api/nodes.h"
@@ -255,10 +256,7 @@ Task<Result<void>> run_doctor(const AdminClient& client, const DoctorOptions& op
 }
 
 Result<void> check_skipped(const DoctorOptions& options) {
-    std::vector<std::string> names;
-    for (const DoctorCheck& each : kDoctorChecks) {
-        names.emplace_back(each.name);
-    }
+    const auto names = kDoctorChecks | std::views::transform(&DoctorCheck::name);
     for (const std::string& name : options.skipped) {
         if (!std::ranges::contains(names, name)) {
             return fail(Errc::kInvalid, "--skip takes one of " + joined(names, ", "));

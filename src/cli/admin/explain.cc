@@ -220,10 +220,8 @@ void print_requests(const admin::RequestList& list, const Output& output) {
                    millis_or_blank(one.total_us),
                    longest_step(one)});
     }
-    if (table.empty()) {
-        output.out << "No node keeps such a request.\n";
-    } else {
-        table.print(output);
+    table.print_or("No node keeps such a request.\n", output);
+    if (!table.empty()) {
         output.out << "\ndistkv requests ID shows the waterfall of one.\n";
     }
     if (!list.unanswered.empty()) {

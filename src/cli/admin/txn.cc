@@ -66,11 +66,7 @@ void print_transactions(const TransactionList& list, const Output& output) {
                    Cell(grouped(one.waiters), one.waiters > 0 ? Tone::kWarn : Tone::kPlain),
                    shown(waits_for)});
     }
-    if (!table.empty()) {
-        table.print(output);
-    } else if (!list.truncated) {
-        output.out << "No transaction is under way.\n";
-    }
+    table.print_or(list.truncated ? "" : "No transaction is under way.\n", output);
     print_what_is_missing(list, output);
 }
 

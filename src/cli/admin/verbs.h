@@ -57,6 +57,8 @@ private:
     LoginOptions login_;
 };
 
+void add_planet_verbs(AdminVerbs& verbs);  // `distkv planet` and `distkv demo` act on `distkv dev`.
+void add_demo_verbs(AdminVerbs& verbs);
 void add_cluster_verbs(AdminVerbs& verbs);
 void add_heal_verb(AdminVerbs& verbs);    // To the family that add_cluster_verbs() begins.
 void add_nodes_verbs(AdminVerbs& verbs);  // To the same.
@@ -88,6 +90,10 @@ void add_stream_archive_verbs(AdminVerbs& verbs);
 void add_view_verbs(AdminVerbs& verbs);
 void add_index_verbs(AdminVerbs& verbs);
 void add_index_query_verb(AdminVerbs& verbs);  // To the family that add_index_verbs() begins.
+
+namespace advise {
+void add_verbs(AdminVerbs& verbs);
+}
 
 admin::Calls calls_by(const AdminClient& client);
 

@@ -5,7 +5,6 @@
 
 #include "cli/advise/figures.h"
 #include "cli/advise/lint.h"
-#include "cli/advise/matrix.h"
 #include "cli/verb_test.h"
 #include "metrics/metrics_text.h"
 

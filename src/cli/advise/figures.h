@@ -1,4 +1,5 @@
-// The latency, availability, size and cost of a plan, each with its formula.
+// What the advisor says about a plan: its latency, availability, size and cost, each with its
+// formula, and which requests it answers under which fault.
 #pragma once
 
 #include "cli/advise/plan.h"
@@ -56,5 +57,23 @@ Figures cost_figures(const Plan& plan, const Inputs& inputs, const Measured& mea
 
 // "Reads are PA/EL, and writes are PC/EC."
 std::string pacelc_class(const admin::KeyspaceInfo& keyspace);
+
+// Says which requests a keyspace answers under which fault. A test holds these rules to the tables
+// of docs/operate/availability.md, and another test holds those to the simulator.
+struct MatrixRow {
+    std::string fault;
+    std::string client;                // Its region.
+    std::vector<std::string> answers;  // For each request: yes, no, stale, mostly or refused.
+    admin::Fields fields() { return {{"fault", fault}, {"client", client}, {"answers", answers}}; }
+};
+
+struct Matrix {
+    std::vector<std::string> requests;
+    std::vector<MatrixRow> rows;
+    admin::Fields fields() { return {{"requests", requests}, {"rows", rows}}; }
+};
+
+// Fails if the tables do not cover the keyspace.
+Result<Matrix> matrix_for(const admin::KeyspaceInfo& keyspace, const admin::RegionList& planet);
 
 }  // namespace distkv::cli::advise

@@ -1,6 +1,5 @@
-#include "cli/advise/matrix.h"
-
 #include "cli/admin/outlook.h"
+#include "cli/advise/figures.h"
 
 namespace distkv::cli::advise {
 

@@ -1,10 +1,11 @@
-#include "cli/advise/verbs.h"
+// `distkv advise ...`: which level and mode suit some data, and what they cost.
+#include "cli/admin/verbs.h"
 
 #include <ostream>
 
 #include "admin/keyspaces/history_text.h"
 #include "cli/admin/outlook.h"
-#include "cli/advise/matrix.h"
+#include "cli/advise/figures.h"
 #include "cli/advise/measure.h"
 #include "cli/physics/physics.h"
 #include "cli/text/format.h"
@@ -77,24 +78,24 @@ Result<Needs> needs_in(const AdviseOptions& options) {
 }
 
 Result<void> check_advise(AdviseOptions& options, const std::string& at) {
-    const auto refuse = [](const std::string& why) { return fail(Errc::kInvalid, why); };
     const bool exists = !options.keyspace.empty();
     const bool is_described =
         !options.name.empty() || !options.places.regions.empty() || !options.history.empty() ||
 
         std::ranges::any_of(options.stated, [](const auto& it) { return !it.second.empty(); });
     if (exists && (is_described || options.is_offline)) {
-        return refuse(
-            "--keyspace asks the cluster for its settings; do not describe the data too, "
-            "and leave out --offline");
+        return fail(Errc::kInvalid,
+                    "--keyspace asks the cluster for its settings; do not describe the data too, "
+                    "and leave out --offline");
     }
     if (!exists && !directory::is_name(options.name)) {
-        return refuse(
-            "name the data, with 1 to 64 of a-z, 0-9 and '_-.'; --help lists the kinds "
-            "that are known, like balances, chat and likes");
+        return fail(Errc::kInvalid,
+                    "name the data, with 1 to 64 of a-z, 0-9 and '_-.'; --help lists the kinds "
+                    "that are known, like balances, chat and likes");
     }
     if (!exists && options.probes) {
-        return refuse("--probe needs a keyspace that exists; name it with --keyspace");
+        return fail(Errc::kInvalid,
+                    "--probe needs a keyspace that exists; name it with --keyspace");
     }
     options.needs_cluster = exists || !or_variable(at, "DISTKV_AT").empty();
     static_cast<void>(TRY(admin::parse_history(options.history.empty() ? "0s" : options.history)));

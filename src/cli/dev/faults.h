@@ -26,6 +26,10 @@ struct Fault {
     }
 };
 
+// Describe a current fault, "us-east is dead", and its end, "us-east starts again".
+std::string fault_text(const Fault& fault);
+std::string healed_text(const Fault& fault);
+
 struct FaultList {
     std::vector<Fault> faults;
     admin::Fields fields() { return {{"faults", faults}}; }

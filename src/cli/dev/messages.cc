@@ -6,7 +6,7 @@
 
 #include "admin/api/keyspaces.h"
 #include "cli/admin/admin_client.h"
-#include "cli/dev/planet.h"
+#include "cli/admin/verbs.h"
 #include "cli/text/format.h"
 #include "geo/geography.h"
 #include "wire/json.h"
@@ -131,13 +131,6 @@ void welcome(const DevPlan& plan, const std::string& data, Duration took, bool i
                        output);
     }
     output.out << "\nControl-C ends it.\n" << std::flush;
-}
-
-ReadyFile::ReadyFile(std::string path) : path_(std::move(path)) {
-    remove();
-}
-ReadyFile::~ReadyFile() {
-    remove();
 }
 
 void ReadyFile::remove() const {

@@ -18,8 +18,9 @@ void welcome(const DevPlan& plan, const std::string& data, Duration took, bool i
 //  "http":"127.0.0.1:8010"},...]}. The file exists, complete, for as long as this process serves.
 class ReadyFile {
 public:
-    explicit ReadyFile(std::string path);  // Empty: none. Removes an older file.
-    ~ReadyFile();
+    // Removes an older file. With an empty path there is no file.
+    explicit ReadyFile(std::string path) : path_(std::move(path)) { remove(); }
+    ~ReadyFile() { remove(); }
     ReadyFile(const ReadyFile&) = delete;
     ReadyFile& operator=(const ReadyFile&) = delete;
 

@@ -1,7 +1,8 @@
-#include "cli/dev/planet.h"
-
+// `distkv planet ...`: cuts links, moves clocks and kills regions of a running `distkv dev`.
 #include <ostream>
 
+#include "cli/admin/verbs.h"
+#include "cli/dev/faults.h"
 #include "cli/text/format.h"
 
 namespace distkv::cli {

@@ -1,9 +1,8 @@
-#include "cli/physics/budget_file.h"
-
 #include <toml++/toml.h>
 
 #include "base/suggestion.h"
 #include "cli/arguments.h"
+#include "cli/physics/physics.h"
 #include "cli/text/format.h"
 #include "geo/geography.h"
 

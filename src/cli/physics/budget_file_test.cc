@@ -1,8 +1,7 @@
-#include "cli/physics/budget_file.h"
-
 #include <gtest/gtest.h>
 
 #include "cli/arguments.h"
+#include "cli/physics/physics.h"
 
 namespace distkv::cli {
 namespace {

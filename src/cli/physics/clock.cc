@@ -1,7 +1,6 @@
-#include "cli/physics/clock.h"
-
 #include <ostream>
 
+#include "cli/physics/physics.h"
 #include "cli/text/format.h"
 #include "os/child.h"
 #include "os/clock_sources.h"

@@ -1,4 +1,3 @@
-#include "cli/physics/clock.h"
 
 #include <sstream>
 

@@ -4,7 +4,6 @@
 
 #include "base/suggestion.h"
 #include "cli/arguments.h"
-#include "cli/physics/budget_file.h"
 #include "cli/text/format.h"
 #include "geo/geography.h"
 #include "geo/light.h"
@@ -203,21 +202,17 @@ void print_cut(const geo::CutReport& cut, const Output& output) {
     }
 }
 
-Json milliseconds(Duration duration) {
-    return {time::to_millis(duration)};
-}
-
 Json timeouts_json(const time::Timeouts& timeouts) {
-    return Json::Object{{"rtt_floor_ms", milliseconds(timeouts.rtt_floor)},
-                        {"rtt_p50_ms", milliseconds(timeouts.rtt_p50)},
-                        {"rtt_p99_ms", milliseconds(timeouts.rtt_p99)},
-                        {"consensus_floor_ms", milliseconds(timeouts.consensus_floor)},
-                        {"partition_suspected_ms", milliseconds(timeouts.partition_suspected)},
-                        {"heartbeat_ms", milliseconds(timeouts.heartbeat)},
-                        {"election_min_ms", milliseconds(timeouts.election_min)},
-                        {"election_max_ms", milliseconds(timeouts.election_max)},
-                        {"rpc_deadline_ms", milliseconds(timeouts.rpc_deadline)},
-                        {"failover_ms", milliseconds(timeouts.failover)}};
+    return Json::Object{{"rtt_floor_ms", time::to_millis(timeouts.rtt_floor)},
+                        {"rtt_p50_ms", time::to_millis(timeouts.rtt_p50)},
+                        {"rtt_p99_ms", time::to_millis(timeouts.rtt_p99)},
+                        {"consensus_floor_ms", time::to_millis(timeouts.consensus_floor)},
+                        {"partition_suspected_ms", time::to_millis(timeouts.partition_suspected)},
+                        {"heartbeat_ms", time::to_millis(timeouts.heartbeat)},
+                        {"election_min_ms", time::to_millis(timeouts.election_min)},
+                        {"election_max_ms", time::to_millis(timeouts.election_max)},
+                        {"rpc_deadline_ms", time::to_millis(timeouts.rpc_deadline)},
+                        {"failover_ms", time::to_millis(timeouts.failover)}};
 }
 
 Json path_json(const std::optional<geo::Path>& path) {
@@ -225,9 +220,9 @@ Json path_json(const std::optional<geo::Path>& path) {
         return {};
     }
     return Json::Object{{"way", Json::Array(path->regions.begin(), path->regions.end())},
-                        {"one_way_ms", milliseconds(path->one_way)},
-                        {"one_way_p99_ms", milliseconds(path->one_way_p99)},
-                        {"floor_ms", milliseconds(path->floor)}};
+                        {"one_way_ms", time::to_millis(path->one_way)},
+                        {"one_way_p99_ms", time::to_millis(path->one_way_p99)},
+                        {"floor_ms", time::to_millis(path->floor)}};
 }
 
 Json cut_json(const geo::CutReport& cut) {
@@ -427,19 +422,18 @@ void print_table(const geo::ServiceTreeReport& report, const Output& output) {
 }
 
 void print_budget_json(const geo::ServiceTreeReport& report, const Output& output) {
-    const auto ms = [](Duration duration) { return Json(time::to_millis(duration)); };
     Json::Array rows;
     for (const geo::ServiceRow& row : report.rows) {
         rows.emplace_back(Json::Object{{"service", printable(row.name)},
                                        {"region", printable(row.region)},
                                        {"depth", static_cast<std::uint64_t>(row.depth)},
-                                       {"floor_ms", ms(row.floor)},
-                                       {"processing_ms", ms(row.processing)},
-                                       {"calls_ms", ms(row.children)},
-                                       {"required_ms", ms(row.required)},
-                                       {"buffer_ms", ms(row.buffer)},
-                                       {"suggested_ms", ms(row.suggested)},
-                                       {"timeout_ms", ms(row.timeout)},
+                                       {"floor_ms", time::to_millis(row.floor)},
+                                       {"processing_ms", time::to_millis(row.processing)},
+                                       {"calls_ms", time::to_millis(row.children)},
+                                       {"required_ms", time::to_millis(row.required)},
+                                       {"buffer_ms", time::to_millis(row.buffer)},
+                                       {"suggested_ms", time::to_millis(row.suggested)},
+                                       {"timeout_ms", time::to_millis(row.timeout)},
                                        {"timeout_given", row.timeout_given},
                                        {"verdict", geo::name_of(row.compliance)},
                                        {"why", printable(row.why)}});

@@ -3,6 +3,8 @@
 #pragma once
 
 #include "cli/output.h"
+#include "geo/service_tree.h"
+#include "time/clock_sources.h"
 #include "time/interval.h"
 #include "time/timeouts.h"
 
@@ -39,5 +41,34 @@ struct PhysicsBudget {
 };
 
 Result<Exit> run_budget(const PhysicsBudget& options, const Output& output);
+
+// `distkv clock`: what time it is, how certain that is, and by which source.
+struct ClockQuestion {
+    std::optional<Duration> declared;
+    Duration limit = time::EpsilonOptions{}.limit;
+};
+
+// What this machine shows at one moment.
+struct MachineClock {
+    time::ClockReadings readings;
+    MonoTime mono;
+    WallTime wall;
+};
+
+inline constexpr Duration kClockLimitMax = std::chrono::hours(1);
+
+// Exit code 1 when there is no epsilon that can be trusted.
+Exit show_clock(const ClockQuestion& question, const MachineClock& machine, const Output& output);
+
+Exit run_clock(const ClockQuestion& question, const Output& output);
+
+// A tree of services, read from a TOML file that a person wrote (docs/examples/budget.toml).
+struct BudgetFile {
+    geo::Service root;
+    geo::ServiceTreeOptions options;
+};
+
+// Errors name the line or the service, and say what is expected.
+Result<BudgetFile> parse_budget(std::string_view toml_text, const std::string& name);
 
 }  // namespace distkv::cli

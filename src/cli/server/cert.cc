@@ -1,5 +1,3 @@
-#include "cli/server/cert.h"
-
 #include <unistd.h>
 
 #include <filesystem>
@@ -7,6 +5,7 @@
 
 #include "cli/server/private_file.h"
 #include "cli/server/secrets.h"
+#include "cli/server/verbs.h"
 #include "directory/check.h"
 #include "os/tls/certificates.h"
 

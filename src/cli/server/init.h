@@ -1,4 +1,5 @@
 // `distkv init`: makes a folder for each machine of a new cluster (docs/operate/deploy.md).
+// `distkv cluster add` writes the settings of a later machine in the same way.
 #pragma once
 
 #include "cli/output.h"
@@ -13,5 +14,19 @@ struct Init {
 
 // Writes the whole folder, or nothing.
 Exit run_init(const Init& options, const Output& output);
+
+// Writes the settings of a new machine, for `distkv init` and `distkv cluster add`.
+struct Machine {
+    std::string region;
+    std::string host;  // Where nodes and clients reach it.
+
+    // Returns kInvalid, with what to use, unless both are valid.
+    static Result<Machine> named(const std::string& region, const std::string& host);
+
+    [[nodiscard]] std::string http() const;  // "host:8009"
+
+    // The text ends in the table [cluster], so the caller can add to that.
+    [[nodiscard]] std::string settings(const std::vector<std::string>& join, bool has_tls) const;
+};
 
 }  // namespace distkv::cli

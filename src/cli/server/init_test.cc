@@ -6,7 +6,6 @@
 #include <gtest/gtest.h>
 
 #include "cli/arguments.h"
-#include "cli/server/machine.h"
 #include "node/settings/settings.h"
 
 namespace distkv::cli {

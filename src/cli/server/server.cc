@@ -1,5 +1,3 @@
-#include "cli/server/server.h"
-
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -8,6 +6,7 @@
 #include "cli/login.h"
 #include "cli/server/node.h"
 #include "cli/server/private_file.h"
+#include "cli/server/verbs.h"
 #include "control/enrolment.h"
 
 namespace distkv::cli {
@@ -20,28 +19,6 @@ Result<Settings> read_settings(const Server& options) {
     return node::parse_settings(TRY(read_config_file(options.config)), options.config,
                                 options.environment);
 }
-
-}  // namespace
-
-std::map<std::string, std::string> environment_of_settings() {
-    // These variables are for tests, not for a node.
-    constexpr std::string_view kOthers[] = {"DISTKV_MUTANT", "DISTKV_REWRITE", "DISTKV_SIM_"};
-    std::map<std::string, std::string> found;
-    for (char** each = ::environ; each != nullptr && *each != nullptr; ++each) {
-        const std::string_view variable = *each;
-        const std::size_t equals = variable.find('=');
-        const bool other = std::ranges::any_of(
-            kOthers, [variable](std::string_view name) { return variable.starts_with(name); });
-        const bool is_login = std::ranges::count(kLoginVariables, variable.substr(0, equals)) > 0;
-        if (variable.starts_with("DISTKV_") && !other && !is_login &&
-            equals != std::string_view::npos) {
-            found.emplace(variable.substr(0, equals), variable.substr(equals + 1));
-        }
-    }
-    return found;
-}
-
-namespace {
 
 // Each mistake has a line of its own.
 Exit complain_of_settings(const Output& output, std::string_view mistakes) {
@@ -89,6 +66,24 @@ Exit serve_once(const Server& options, const Output& output, bool& again) {
 }
 
 }  // namespace
+
+std::map<std::string, std::string> environment_of_settings() {
+    // These variables are for tests, not for a node.
+    constexpr std::string_view kOthers[] = {"DISTKV_MUTANT", "DISTKV_REWRITE", "DISTKV_SIM_"};
+    std::map<std::string, std::string> found;
+    for (char** each = ::environ; each != nullptr && *each != nullptr; ++each) {
+        const std::string_view variable = *each;
+        const std::size_t equals = variable.find('=');
+        const bool other = std::ranges::any_of(
+            kOthers, [variable](std::string_view name) { return variable.starts_with(name); });
+        const bool is_login = std::ranges::count(kLoginVariables, variable.substr(0, equals)) > 0;
+        if (variable.starts_with("DISTKV_") && !other && !is_login &&
+            equals != std::string_view::npos) {
+            found.emplace(variable.substr(0, equals), variable.substr(equals + 1));
+        }
+    }
+    return found;
+}
 
 Exit run_server(const Server& options, const Output& output) {
     ::umask(S_IRWXG | S_IRWXO);  // RocksDB has no other way to be told that its files are private.

@@ -5,12 +5,9 @@
 #include "admin/api/cluster.h"
 #include "cli/dev/dev.h"
 #include "cli/help_text.h"
-#include "cli/options.h"
-#include "cli/server/cert.h"
 #include "cli/server/init.h"
 #include "cli/server/reset_password.h"
 #include "cli/server/router.h"
-#include "cli/server/server.h"
 
 namespace distkv::cli {
 

@@ -1,5 +1,3 @@
-#include "cli/sim/raft_replay.h"
-
 #include <unistd.h>
 
 #include <filesystem>
@@ -8,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "cli/sim/verbs.h"
 #include "cli/verb_test.h"
 
 namespace distkv::cli {

@@ -54,4 +54,13 @@ Exit run_sim_demo(const SimDemo& options, const Output& output);
 
 void add_sim_verbs(Verb program);
 
+// `distkv raft replay`: a group of consensus cores does, line by line, what a file says.
+struct RaftReplay {
+    std::string file;    // "-": the standard input.
+    bool trace = false;  // What happened, instead of the state of each core.
+};
+
+// Prints as it goes. Exit code 2 at the first line that is wrong.
+Exit run_raft_replay(const RaftReplay& options, const Output& output);
+
 }  // namespace distkv::cli
