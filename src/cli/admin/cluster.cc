@@ -2,6 +2,7 @@
 #include "admin/api/cluster.h"
 
 #include <ostream>
+#include <ranges>
 
 #include "admin/api/nodes.h"
 #include "cli/admin/verbs.h"

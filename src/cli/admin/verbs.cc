@@ -1,6 +1,7 @@
 #include "cli/admin/verbs.h"
 
 #include <ostream>
+#include <ranges>
 
 #include "cli/text/format.h"
 #include "cli/text/progress.h"

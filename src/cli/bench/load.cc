@@ -294,7 +294,6 @@ void add_load_options(Verb verb, BenchLoad& into) {
 using wire::Json;
 namespace {
 
-using load::Action;
 using load::Outcome;
 using load::Tally;
 
@@ -338,7 +337,7 @@ std::vector<Row> rows_of(const BenchLoad& options, const Outcome& outcome) {
     Row all{.name = "all", .per_second = rate_of(outcome), .kind = {}};
     for (std::size_t i = 0; i < load::kActions; ++i) {
         if (options.recipe.percent[i] > 0) {
-            const Tally::Kind& kind = tally.of(static_cast<Action>(i));
+            const Tally::Kind& kind = tally.of(static_cast<load::Action>(i));
             const double share = static_cast<double>(kind.done) / all_done;
             rows.push_back({load::kActionNames[i], share * all.per_second, kind});
             all.kind.done += kind.done;

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <fstream>
 #include <ostream>
+#include <ranges>
 #include <sstream>
 
 #include "cli/text/format.h"
