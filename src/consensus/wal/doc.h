@@ -29,10 +29,10 @@
 //
 // The files, in reading order:
 //
-//     log.h         the log as its callers see it; log.cc also reads entries
-//     record.h      the records; format.h has the bytes of blocks and segments
-//     write.cc      the one writer
-//     group_log.h   the index of one group
-//     recover.cc    a start, with segments.h for the files and scan.h for their blocks
-//     collect.cc    frees segments
+//     log.h             the log as its callers see it, and its one writer
+//     record.h          the records; format.h has the bytes of blocks and segments
+//     index.h           where the records of all groups are; group_log.h is the part of one group
+//     segment_files.h   the files: recovery, appending and reading
+//     collector.h       decides when segments are freed, and copies their live records forward
+//     scan.h            finds the blocks and the damage in a segment; segments.h has its header
 #pragma once

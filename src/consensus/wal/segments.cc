@@ -1,6 +1,7 @@
 #include "wal/segments.h"
 
 #include "base/digits.h"
+#include "wal/index.h"
 
 namespace distkv::wal {
 
@@ -9,12 +10,6 @@ namespace {
 constexpr std::size_t kDigits = 16;
 constexpr std::string_view kEnding = ".log";
 constexpr std::string_view kSpareEnding = ".old";
-
-class NobodyCares final : public LocationObserver {
-public:
-    void placed(GroupId /*group*/, Location /*at*/, std::size_t /*bytes*/) override {}
-    void released(GroupId /*group*/, Location /*at*/, std::size_t /*bytes*/) override {}
-};
 
 }  // namespace
 
@@ -100,28 +95,15 @@ Result<Inspection> inspect(const std::vector<SegmentBytes>& segments,
         found.tail_bytes += segments.back().bytes.size();
         facts.pop_back();
     }
-    NobodyCares nobody;
-    const auto group = [&](GroupId id) -> GroupLog& {
-        return found.groups.try_emplace(id, id).first->second;
-    };
+    Index index;
     Scanner scanner(
         found.log_id,
         [&](const Scanner::Found& each) {
             ++found.records;
             on_record(each);
-            if (each.record.kind == RecordKind::kForget) {
-                found.groups.erase(each.record.group);
-            } else {
-                group(each.record.group).apply(each.record, each.at, each.size, nobody);
-            }
+            index.apply(each.record, each.at, each.size);
         },
-        [&](const SummaryLine& line) {
-            if (line.kind == RecordKind::kForget) {
-                found.groups.erase(line.group);
-            } else {
-                group(line.group).lose(line, nobody);
-            }
-        },
+        [&](const SummaryLine& line) { index.lose(line); },
         [&](const Damage& damage) { found.damage.push_back(damage); });
     for (std::size_t i = 0; i < facts.size(); ++i) {
         const bool last = i + 1 == facts.size();
@@ -138,6 +120,7 @@ Result<Inspection> inspect(const std::vector<SegmentBytes>& segments,
         }
     }
     scanner.finish();
+    found.groups = index.groups();
     found.blocks = scanner.blocks();
     return found;
 }
