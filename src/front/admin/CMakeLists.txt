@@ -2,7 +2,7 @@
 distkv_module(admin TEST_DEPS node sim memory_engine
   UNOPTIMISED api keyspaces routes secrets status
   OPTIMISED routes/health_checks.cc status/availability.cc status/region_report.cc
-    status/region_watch.cc status/safety.cc status/writes_behind.cc
+    status/region_watch.cc status/safety.cc status/own_facts.cc
   PUBLIC api/backups.h api/cluster.h api/conflicts.h api/failover.h api/keyspaces.h api/nodes.h
     api/operation.h api/orphans.h api/regions.h api/requests.h api/residency.h api/secrets.h
     api/transactions.h api/views.h calls.h http_call.h keyspaces/history_text.h

@@ -23,7 +23,8 @@
 //     api/operation.h        how an operation is declared; the other files of api/ have the rows
 //     routes/                the handlers, in a file for each family of operations
 //     keyspaces/settings.h   the table of a keyspace's settings; plan.h makes commands of them
-//     status/region_watch.h  asks all nodes and reactors; the rest of status/ judges the answers
+//     status/region_watch.h  asks all nodes and reactors; each answers from own_facts.h, ledger.h
+//                            or comparisons.h. The rest of status/ judges the answers
 //     secrets/trust.h        whom the nodes trust
 //     http_call.h, calls.h   the client's side: one request, and the calls that move keys in or out
 #pragma once

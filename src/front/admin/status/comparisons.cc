@@ -1,11 +1,5 @@
-// Compares the regions of partitions when an operator asks, with the same mechanisms as the hourly
-// comparison.
-//
-// A comparison may outlast any request, so the operator's program repeats its question. Each
-// repetition starts a few more comparisons. So there is no queue, and the work ends soon after the
-// program stops asking.
+#include "admin/status/comparisons.h"
 
-#include "admin/status/region_watch.h"
 #include "directory/pins.h"
 
 namespace distkv::admin {
@@ -50,7 +44,7 @@ void judge_sums(const directory::State& state, std::set<model::RegionId> missing
 
 }  // namespace
 
-Task<void> RegionWatch::compare(ComparedPartition& partition) {
+Task<void> Comparer::compare(ComparedPartition& partition) {
     const directory::State& state = parts_.copy.state();
     const GroupId home = partition.home;
     const directory::Branch* const branch = state.find(home);
@@ -103,7 +97,7 @@ Task<void> RegionWatch::compare(ComparedPartition& partition) {
 
 // A node reports its results even if it no longer leads the partition, because a leader that has
 // found its own replica damaged is replaced.
-std::vector<ComparedPartition> RegionWatch::own_comparisons(const AskToCompare& asked) {
+std::vector<ComparedPartition> Comparer::own_comparisons(const AskToCompare& asked) {
     const directory::State& state = parts_.copy.state();
     std::erase_if(compared_, [&state](const auto& at) {
         return at.second.verdict != Likeness::kComparing && state.find(at.first) == nullptr;
@@ -137,8 +131,8 @@ std::vector<ComparedPartition> RegionWatch::own_comparisons(const AskToCompare& 
     return all;
 }
 
-Task<Comparisons> RegionWatch::node_comparisons(AskToCompare asked) {
-    const auto work = [asked](RegionWatch& there) { return there.own_comparisons(asked); };
+Task<Comparisons> Comparer::node_comparisons(AskToCompare asked) {
+    const auto work = [asked](Comparer& there) { return there.own_comparisons(asked); };
     return reactors_.ask_all(work, std::chrono::seconds(2));
 }
 

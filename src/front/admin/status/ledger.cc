@@ -1,11 +1,9 @@
-// The ledger of a node counts the traffic of pinned keyspaces, by region (decision 51). It is the
-// sum of what its file had at the start, and what each reactor's coordinator::Border has counted
-// since. The borders themselves begin at zero, as the counters of Prometheus must.
+#include "admin/status/ledger.h"
+
 #include <numeric>
 #include <ranges>
 #include <tuple>
 
-#include "admin/status/region_watch.h"
 #include "directory/pins.h"
 
 namespace distkv::admin {
@@ -53,13 +51,13 @@ Task<Result<KeptLedger>> read_ledger(World& world, WallTime started) {
 
 }  // namespace
 
-Task<Result<KeptLedger>> RegionWatch::whole_ledger() {
+Task<Result<KeptLedger>> LedgerKeeper::whole_ledger() {
     if (!earlier_ledger_) {
         const KeptLedger read = CO_TRY(co_await read_ledger(parts_.world, started_));
         earlier_ledger_ = earlier_ledger_.value_or(read);  // Another task may have saved meanwhile.
     }
-    const auto each =
-        co_await reactors_.ask_all([](RegionWatch& there) { return there.parts_.border.ledger(); });
+    const auto each = co_await reactors_.ask_all(
+        [](LedgerKeeper& there) { return there.parts_.border.ledger(); });
     if (each.size() < parts_.world.reactor_count()) {
         co_return fail(Errc::kRetry, "an event loop thread does not answer");
     }
@@ -88,12 +86,12 @@ Task<Result<KeptLedger>> RegionWatch::whole_ledger() {
     co_return whole;
 }
 
-Task<Result<NodeLedger>> RegionWatch::node_ledger(KeyspaceId keyspace) {
-    const auto concerns = [keyspace](const RegionWatch& there, KeyspaceId id) {
+Task<Result<NodeLedger>> LedgerKeeper::node_ledger(KeyspaceId keyspace) {
+    const auto concerns = [keyspace](const LedgerKeeper& there, KeyspaceId id) {
         const directory::Keyspace* const found = there.parts_.copy.state().find(id);
         return found != nullptr && (id == keyspace || found->source == keyspace);
     };
-    const auto count_replicas = [concerns](RegionWatch& there) {
+    const auto count_replicas = [concerns](LedgerKeeper& there) {
         return std::ranges::count_if(there.parts_.store.machines(), [&](const auto& at) {
             return concerns(there, at.second->now().state.keyspace);
         });
@@ -118,7 +116,7 @@ Task<Result<NodeLedger>> RegionWatch::node_ledger(KeyspaceId keyspace) {
     co_return own;
 }
 
-Task<Result<void>> RegionWatch::save_ledger() {
+Task<Result<void>> LedgerKeeper::save_ledger() {
     Bytes text = to_json(CO_TRY(co_await whole_ledger())).line();
     if (text != saved_ledger_) {
         CO_TRY(co_await parts_.world.disk().replace(kLedgerFile, text));
