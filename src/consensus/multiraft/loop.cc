@@ -57,7 +57,7 @@ Task<Result<void>> Loop::run() {
         pass();
         if (ready_.empty() && completed_.empty()) {
             const MonoTime due = timers_.empty() ? MonoTime::max() : timers_.top().first;
-            // The deadline is as good a reason to go on as work is.
+            // The loop goes on both when work arrives and when the deadline passes.
             static_cast<void>(
                 co_await world::with_deadline(host_.world.scheduler(), due, wait_for_work()));
         } else {
@@ -171,7 +171,7 @@ void Loop::take(Address from, GroupMessage& item) {
     }
     Group* const group = host_.find(item.group);
     // A candidate gives way to a rival with a lower id. A rival that hears nothing campaigns for
-    // ever, and would keep a healthy majority from electing anybody.
+    // ever, and would keep a healthy majority from electing a leader.
     if (group != nullptr && item.message.kind == raft::MessageKind::kPreVote &&
         group->core.role() == raft::Role::kPreCandidate) {
         if (const Neighbour* const rival = sleep_.find(from); rival != nullptr && rival->silent) {

@@ -19,8 +19,8 @@ constexpr int kPulsesPerElection = 4;
 
 constexpr int kSilentAfter = 2 * kPulsesPerElection;
 
-// Where pulses are spared, a host is not judged before it has had so many. They cover the longest
-// round trip on earth.
+// Where pulses are slow, a host cannot count as silent before it was sent this many. They cover
+// the longest round trip on earth.
 constexpr std::uint64_t kFirstPulses = 2 * std::uint64_t{kSilentAfter};
 
 constexpr Duration kNeighbourKeptFor = 10s;  // After its last pulse, if it gets none.
@@ -375,7 +375,7 @@ void Sleep::wake(Group& group) {
     loop_.step(group, raft::Wake{});
 }
 
-// Only contacts count that came after it fell asleep and that covered this group.
+// A contact counts only if it came after the core fell asleep, and if its digest covered the group.
 void Sleep::update_core(Group& group) {
     if (!group.sleep.is_listed || !group.core.is_asleep()) {
         return;
@@ -501,7 +501,7 @@ void Sleep::pulse() {
             there.pulsed = now - now.time_since_epoch() % interval;  // When it was due.
             send_pulse(address, there);
         }
-        // A pause between pulses is no silence, but only an answer ends one.
+        // The pause between pulses does not count as silence. But only an answer ends a silence.
         const MonoTime quiet_since = there.silent || !watched_              ? there.answered
                                      : there.answered < there.awaited_since ? there.awaited_since
                                                                             : now;
@@ -550,7 +550,7 @@ void Sleep::borrow_links(std::map<Address, Link> links) {
     }
 }
 
-// Links are cut between machines, so their first reactors stand for them.
+// A network fault cuts off whole machines, so the link to a first reactor stands for all others.
 std::optional<Address> Sleep::detour_to(Address silent, const Host::MayRelay& may_relay) {
     if (!link_to(world::control_address(silent.node)).needs_detour) {
         return std::nullopt;

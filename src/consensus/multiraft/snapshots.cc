@@ -488,7 +488,7 @@ Task<bool> Snapshots::offer(Group& group, raft::ReplicaId to, SnapshotOffer what
         const MonoTime now = host_.world.mono_now();
         const auto where = host_.services.address_of(group.id, to);
         if (taken && !*taken) {
-            co_await drop_outgoing(group);  // It is damaged, here or there.
+            co_await drop_outgoing(group);  // The file is damaged, on one end or both.
             co_return false;
         }
         if (taken) {
