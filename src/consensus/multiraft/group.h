@@ -17,8 +17,12 @@
 namespace distkv::multiraft {
 
 struct Group : GroupView {
-    Group(World& world, GroupView view, std::unique_ptr<Machine> its_machine)
-        : GroupView(std::move(view)),
+    // A core cannot move, so it is made in place.
+    Group(World& world, GroupId its_id, const raft::Options& options, const raft::Start& start,
+          std::unique_ptr<Machine> its_machine)
+        : GroupView{.id = its_id,
+                    .replica = options.id,
+                    .core = {options, start, world.mono_now(), base::Rng(world.rng().next())}},
           machine(std::move(its_machine)),
           machine_idle(world.scheduler()),
           calls(world.pending_calls(), *this),

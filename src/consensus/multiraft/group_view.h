@@ -17,7 +17,7 @@ struct GroupView {
     raft::ReplicaId replica;
     std::uint64_t life = 0;  // Differs after each restart or new creation of the replica.
     raft::Core core;         // Tells the leader, the term, the membership and the ceiling.
-    Mark applied;            // How far the machine has applied.
+    Mark applied = {};       // How far the machine has applied.
     bool leads = false;      // is_leader() as of the last pass.
     bool loading = false;    // The machine loads a snapshot. It applies nothing; do not read it.
     bool reopening = false;  // Its log is damaged. The group is frozen until it has restarted.

@@ -275,16 +275,11 @@ void Replicas::add(Found found) {
     const raft::HardState state = found.start.hard_state;
     const bool damaged = found.start.damage.has_value();
     CHECK(!host_.groups.contains(found.id));
-    host_.groups[found.id] = std::make_unique<Group>(
-        host_.world,
-        GroupView{.id = found.id,
-                  .replica = found.identity.replica,
-                  .life = ++lives_,
-                  .core = raft::Core(options, std::move(found.start), host_.world.mono_now(),
-                                     base::Rng(host_.world.rng().next())),
-                  .applied = std::move(found.mark)},
-        std::move(found.machine));
+    host_.groups[found.id] = std::make_unique<Group>(host_.world, found.id, options, found.start,
+                                                     std::move(found.machine));
     Group& group = *host_.find(found.id);
+    group.life = ++lives_;
+    group.applied = std::move(found.mark);
     group.replicas.has_unrecorded_damage = damaged;
     unrecorded_ += damaged ? 1 : 0;
     Retention::after_load(group);

@@ -47,8 +47,8 @@ Entry normal(std::uint64_t index, std::uint64_t term, Bytes body) {
     return {index, term, EntryKind::kNormal, Body(std::move(body))};
 }
 
-OneReplica::OneReplica(Start start, Options options)
-    : core_(options, std::move(start), now_, base::Rng(1)) {
+OneReplica::OneReplica(const Start& start, Options options)
+    : core_(options, start, now_, base::Rng(1)) {
     obey();
 }
 

@@ -442,21 +442,22 @@ TEST(CoreStorage, ALeaderThatIsRefusedStepsDown) {
 
 // ---- Sleep --------------------------------------------------------------------------------------
 
-OneReplica asleep_with_entries_on_disk() {
-    OneReplica one({.hard_state = {.term = 1, .vote = kTwo, .commit = 0},
-                    .membership = voters_up_to(3),
-                    .entries = {normal(1, 1), normal(2, 1)}});
-    Message m = append_of(1, {});
-    m.at = {2, 1};
-    m.commit = 2;
-    one.step(m);
-    m.kind = MessageKind::kSleep;
-    one.step(m);
-    return one;
-}
+struct AsleepWithEntriesOnDisk : OneReplica {
+    AsleepWithEntriesOnDisk()
+        : OneReplica({.hard_state = {.term = 1, .vote = kTwo, .commit = 0},
+                      .membership = voters_up_to(3),
+                      .entries = {normal(1, 1), normal(2, 1)}}) {
+        Message m = append_of(1, {});
+        m.at = {2, 1};
+        m.commit = 2;
+        step(m);
+        m.kind = MessageKind::kSleep;
+        step(m);
+    }
+};
 
 TEST(CoreSleep, ASleeperHasNoTimers) {
-    OneReplica one = asleep_with_entries_on_disk();
+    AsleepWithEntriesOnDisk one;
     EXPECT_TRUE(one.core().is_asleep());
     EXPECT_EQ(one.core().next_tick(), MonoTime::max());
     one.pass(1h);
@@ -471,7 +472,7 @@ TEST(CoreSleep, ASleeperHasNoTimers) {
 }
 
 TEST(CoreSleep, WhatASleeperStillFetchesArrives) {
-    OneReplica one = asleep_with_entries_on_disk();
+    AsleepWithEntriesOnDisk one;
     ASSERT_EQ(one.fetches.size(), 1U);
     one.step(Fetched{one.fetches[0], std::vector{normal(1, 1), normal(2, 1)}});
     EXPECT_EQ(one.applied.size(), 2U);
@@ -479,7 +480,7 @@ TEST(CoreSleep, WhatASleeperStillFetchesArrives) {
 }
 
 TEST(CoreSleep, ASleeperThatCannotReadItsLogWakesToTryAgain) {
-    OneReplica one = asleep_with_entries_on_disk();
+    AsleepWithEntriesOnDisk one;
     ASSERT_EQ(one.fetches.size(), 1U);
     one.step(Fetched{one.fetches[0], fail(Errc::kRetry, "the disk is busy")});
     EXPECT_FALSE(one.core().is_asleep());

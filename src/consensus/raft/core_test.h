@@ -20,7 +20,7 @@ Entry normal(std::uint64_t index, std::uint64_t term, Bytes body = "x");
 // Replica 1, with a disk that answers at once unless it is told to wait.
 class OneReplica {
 public:
-    explicit OneReplica(Start start, Options options = test_options(kOne));
+    explicit OneReplica(const Start& start, Options options = test_options(kOne));
 
     void step(Input input);
     void pass(Duration time) { now_ += time; }

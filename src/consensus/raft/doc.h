@@ -13,11 +13,11 @@
 //   - The disk is asynchronous. The paper writes before it answers; this core goes on working, and
 //     holds each vote and acknowledgement back until the write that makes it true is durable. A
 //     held message is dropped if the term changes, or an old leader could commit with it what its
-//     successor has never seen (persist.cc).
+//     successor has never seen (persistent_state.h).
 //   - A membership takes effect when its commit is durable, and not when it is appended. Only one
 //     change is under way at a time, so the majorities of consecutive memberships overlap. The
 //     durable commit index keeps a replica with two newer memberships in its log from restarting
-//     with the one before them (persist.cc, change.cc).
+//     with the one before them (persistent_state.h, proposals.h).
 //   - Requests for votes and their answers name what the sender knows to be committed. Otherwise a
 //     removed member could be the only one to know of its removal, and block all elections.
 //   - A lease is a promise of the followers not to vote for another replica. The leader counts it
@@ -30,28 +30,30 @@
 //   - A read can do without a leader. It asks a majority where their durable logs end, and waits
 //     until it has applied that far (quorum_read.h).
 //   - An idle group sleeps, and sends no heartbeats. Its owner tells the core of the contact
-//     between whole nodes instead (sleep.cc).
+//     between whole nodes instead (core.h).
 //   - The paper assumes that a disk keeps what it has synced. Here a replica whose entries are
 //     damaged does not lead, and votes only for a log that reaches as far as its own did, until it
 //     has them back. So it cannot help to elect a leader that lacks them (compare Alagappan et al.,
 //     FAST 2018). A replica that has lost its term or its vote must come back under a new id.
 //   - A whole disk may be replaced by an older copy, which no checksum shows. The group can then
 //     lose committed entries. A *guarded* replica that has them notices this, and keeps them
-//     (guard.cc).
+//     (guard.h).
 //
 // The files, in reading order:
 //
 //     effects.h       the inputs and the effects; message.h and entry.h have what they carry
-//     core.h          the core, whose functions are in one file for each verb:
-//       elect.cc        elections and transfers
-//       replicate.cc    a leader sends entries, and commits them; progress.h tracks each member
-//       follow.cc       a follower takes entries
-//       persist.cc      what is durable, and which messages wait for that
-//       apply.cc        hands committed entries to the owner
-//       change.cc       proposals, and changes of the membership
-//       read.cc         reads without an entry
-//       sleep.cc        idle groups
-//       guard.cc        disks that have forgotten
+//     core.h          routes the inputs to its parts. Each part uses only those above it:
+//       persistent_state.h   term, vote, log and membership; what is durable, and what waits for it
+//       applier.h            hands committed entries to the owner
+//       guard.h              notices disks that have forgotten
+//       follower.h           makes the log match the leader's
+//       election.h           the role, votes, and the promises behind a lease
+//       replication.h        a leader sends entries, and commits them; progress.h tracks a member
+//       handover.h           transfers of the leadership
+//       proposals.h          what a leader may append, and changes of the membership
+//       reads.h              reads without an entry
+//     context.h       the options, and what else the parts share
 //     log.h           the terms of all entries, and the entries that are in memory
 //     membership.h    who belongs to a group, and what a quorum is
+//     quorum_read.h   reads without a leader
 #pragma once

@@ -3,7 +3,7 @@
 //
 // A membership entry holds the whole membership, not a difference, so applying it twice is
 // harmless. It takes effect on a replica when it is known to be committed *and* that knowledge is
-// durable there (persist.cc says why).
+// durable there (persistent_state.h says why).
 //
 //     byte    version, 1
 //     three lists (voters, outgoing, learners): varint count, then of each member, ids ascending:

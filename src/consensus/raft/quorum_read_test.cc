@@ -11,8 +11,7 @@ using Index = std::optional<std::uint64_t>;
 
 Core core_with(Membership membership, Start start = {}) {
     start.membership = std::move(membership);
-    return Core(test_options(kOne), std::move(start), MonoTime(std::chrono::seconds(1)),
-                base::Rng(1));
+    return Core(test_options(kOne), start, MonoTime(std::chrono::seconds(1)), base::Rng(1));
 }
 
 TEST(QuorumRead, WaitsForAQuorumAndTakesTheHighest) {

@@ -186,14 +186,13 @@ Lab::Done Lab::damage(Words& words) {
 
 Lab::Done Lab::lose_disk(Words& words) {
     const ReplicaId id = TRY(words.id());
-    Replica& replica = *TRY(known(id));
+    const Replica& replica = *TRY(known(id));
     TRY(words.end());
     if (replica.lost_disk) {
         return wrong(name_of(id) + " has no disk any more", "another core");
     }
-    replica.core.reset();
-    replica = Replica{};
-    replica.lost_disk = true;
+    replicas_.erase(id);
+    replicas_[id].lost_disk = true;
     tell(id, "has lost its disk");
     return {};
 }

@@ -20,7 +20,7 @@ std::vector<std::string> Lab::take_trace() {
 std::vector<std::string> Lab::describe() const {
     std::vector<std::string> lines;
     for (const auto& [id, replica] : replicas_) {
-        lines.push_back(replica.core ? to_json(replica.core->status())
+        lines.push_back(replica.core ? to_json(status_of(*replica.core))
                                      : "{\"id\":" + to_string(id) + ",\"role\":\"down\"}");
     }
     return lines;
@@ -76,14 +76,14 @@ void Lab::start(ReplicaId id, const raft::Membership& membership) {
 
 void Lab::boot(ReplicaId id) {
     Replica& replica = replicas_.at(id);
-    raft::Start start = replica.disk.start();
+    const raft::Start start = replica.disk.start();
     replica.applied = start.applied;
     raft::Options options = options_;
     options.id = id;
-    replica.core.emplace(options, std::move(start), now_, base::Rng(rng_.next()));
+    replica.core.emplace(options, start, now_, base::Rng(rng_.next()));
     const raft::Core& core = *replica.core;
     replica.told = Told{.term = core.term(),
-                        .vote = core.status().vote,
+                        .vote = core.vote(),
                         .commit = core.commit(),
                         .cut = core.log().cut(),
                         .terms = core.log().terms(),

@@ -16,6 +16,20 @@ std::string json_list(const std::vector<Item>& items, Number number = {}) {
 
 }  // namespace
 
+Status status_of(const raft::Core& core) {
+    return {.id = core.id(),
+            .role = core.role(),
+            .learner = !core.membership().is_voter(core.id()),
+            .term = core.term(),
+            .vote = core.vote(),
+            .leader = core.leader(),
+            .commit = core.commit(),
+            .first = core.log().first_index(),
+            .last = core.log().last_index(),
+            .terms = core.log().terms(),
+            .membership = core.membership()};
+}
+
 std::string_view name_of(raft::Role role) {
     switch (role) {
         case raft::Role::kFollower:
@@ -30,12 +44,12 @@ std::string_view name_of(raft::Role role) {
     CHECK(false);
 }
 
-std::string_view role_name(const raft::Status& status) {
+std::string_view role_name(const Status& status) {
     const bool listens = status.learner && status.role == raft::Role::kFollower;
     return listens ? "learner" : name_of(status.role);
 }
 
-std::string to_json(const raft::Status& status) {
+std::string to_json(const Status& status) {
     const raft::Membership& members = status.membership;
     return fmt::format(
         R"({{"id":{},"role":"{}","term":{},"vote":{},"leader":{},"commit":{},"first":{},"last":{},)"

@@ -6,7 +6,6 @@ namespace distkv::raft_lab {
 namespace {
 
 using raft::Role;
-using raft::Status;
 
 Status follower() {
     return {.id = {1},
@@ -15,7 +14,6 @@ Status follower() {
             .vote = {},
             .leader = {2},
             .commit = 7,
-            .applied = 6,
             .first = 6,
             .last = 8,
             .terms = {1, 1, 2},

@@ -20,7 +20,7 @@ void Lab::tell_changes(ReplicaId id) {
     const raft::Core& core = *replica.core;
     const Told now{.role = core.role(),
                    .term = core.term(),
-                   .vote = core.status().vote,
+                   .vote = core.vote(),
                    .leader = core.leader(),
                    .commit = core.commit(),
                    .cut = core.log().cut(),

@@ -273,8 +273,7 @@ void RaftCluster::look() {
 void RaftCluster::tell(const Running& running) {
     for (const GroupId id : running.host.groups()) {
         const multiraft::GroupView& group = *running.host.find(id);
-        raft::Status status = group.core.status();
-        std::string line = raft_lab::to_json(status);
+        std::string line = raft_lab::to_json(raft_lab::status_of(group.core));
         std::string& told = told_[{id, group.replica}];
         if (line != told) {
             told = line;
