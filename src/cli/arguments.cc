@@ -2,11 +2,8 @@
 
 #include <sys/stat.h>
 
-#include <charconv>
-#include <cmath>
 #include <fstream>
 
-#include "base/digits.h"
 #include "cli/text/format.h"
 #include "os/endpoint.h"
 #include "time/text.h"

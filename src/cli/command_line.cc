@@ -1,7 +1,5 @@
 #include "cli/command_line.h"
 
-#include <ostream>
-
 #include <CLI/CLI.hpp>
 
 #include "base/suggestion.h"

@@ -1,7 +1,5 @@
 #include "cli/completion.h"
 
-#include <ostream>
-
 #include <CLI/CLI.hpp>
 
 namespace distkv::cli {

@@ -3,10 +3,8 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include <charconv>
 #include <cstdlib>
 #include <fstream>
-#include <ostream>
 
 #include "admin/http_call.h"
 #include "cli/text/format.h"

@@ -1,7 +1,6 @@
 #include "cli/output.h"
 
 #include <istream>
-#include <ostream>
 
 #include "cli/text/format.h"
 

@@ -1,7 +1,6 @@
 #include "node/node_metrics.h"
 
 #include <limits>
-#include <ranges>
 
 #include "admin/secrets/trust.h"
 #include "admin/status/backups_due.h"

@@ -1,12 +1,8 @@
 // `distkv trace` and `distkv audit`: who wrote a key, and whether the journal is what was signed.
-#include <cmath>
 #include <filesystem>
 #include <fstream>
-#include <ostream>
-#include <ranges>
 
 #include "audit/verify.h"
-#include "base/digits.h"
 #include "cli/admin/verbs.h"
 #include "cli/server/private_file.h"
 #include "cli/text/format.h"

@@ -1,5 +1,4 @@
 // `distkv backup ...` and `distkv restore`.
-#include <ostream>
 #include <sstream>
 
 #include "admin/keyspaces/history_text.h"

@@ -1,9 +1,6 @@
 // `distkv cluster ...`: shows the cluster, changes its nodes, and waits for slow changes.
 #include "admin/api/cluster.h"
 
-#include <ostream>
-#include <ranges>
-
 #include "admin/api/nodes.h"
 #include "cli/admin/verbs.h"
 #include "cli/server/init.h"

@@ -1,7 +1,5 @@
 // `distkv cluster nodes` and `distkv cluster events`: what each node uses, and what has happened.
 
-#include <ostream>
-
 #include "admin/api/cluster.h"
 #include "admin/api/nodes.h"
 #include "admin/keyspaces/history_text.h"

@@ -1,5 +1,3 @@
-#include <ostream>
-
 #include "admin/http_call.h"
 #include "base/crc32c.h"
 #include "cli/admin/verbs.h"

@@ -1,8 +1,6 @@
 // `distkv conflicts`: shows the values that have lost in an active keyspace, and brings them back.
 #include "admin/api/conflicts.h"
 
-#include <ostream>
-
 #include "cli/admin/verbs.h"
 #include "cli/text/format.h"
 #include "model/version_vector.h"

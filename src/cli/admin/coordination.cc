@@ -1,6 +1,5 @@
 // `distkv idempotency|lock|reservation|id|saga|stream|index ...`: each verb sends a call of
 // gateway/coordination_calls.h, and takes its arguments from there.
-#include <ostream>
 
 #include "cli/admin/verbs.h"
 #include "cli/text/format.h"

@@ -1,7 +1,6 @@
 // `distkv debug bundle`: gathers what a bug report needs into one tar file.
 #include <filesystem>
 #include <numeric>
-#include <ostream>
 
 #include "admin/api/cluster.h"
 #include "base/version.h"

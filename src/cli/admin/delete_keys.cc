@@ -1,5 +1,4 @@
 // `distkv keyspace delete-keys`: calls DELMATCH page by page, first to count and then to delete.
-#include <ostream>
 
 #include "cli/admin/verbs.h"
 #include "cli/text/format.h"

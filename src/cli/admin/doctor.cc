@@ -1,6 +1,4 @@
 // `distkv doctor`: the checklist for production (docs/operate/doctor.md).
-#include <ostream>
-#include <ranges>
 
 #include "admin/api/cluster.h"
 #include "admin/api/nodes.h"

@@ -1,5 +1,4 @@
 // `distkv explain` runs a command and draws its waterfall. `distkv requests` shows those kept.
-#include <ostream>
 
 #include "admin/api/cluster.h"
 #include "admin/api/requests.h"

@@ -1,5 +1,4 @@
 // `distkv failover ...`: plans, runs and lists failovers.
-#include <ostream>
 
 #include "cli/admin/verbs.h"
 #include "cli/text/format.h"

@@ -1,8 +1,6 @@
 // `distkv feed`: follows the changes of a keyspace.
 #include "service/feed.h"
 
-#include <ostream>
-
 #include "cli/admin/verbs.h"
 #include "cli/text/format.h"
 #include "wire/http/http_target.h"

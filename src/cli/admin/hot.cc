@@ -1,5 +1,4 @@
 // `distkv hot`: names the busiest partitions and keys, and says what would relieve them.
-#include <ostream>
 
 #include "admin/api/requests.h"
 #include "cli/admin/verbs.h"

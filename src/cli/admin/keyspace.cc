@@ -1,6 +1,5 @@
 // `distkv keyspace ...`: lists, creates, changes and drops keyspaces.
 #include <istream>
-#include <ostream>
 
 #include "admin/api/keyspaces.h"
 #include "admin/keyspaces/less_protection.h"

@@ -1,10 +1,8 @@
 // `distkv import` and `distkv export`: move in from Redis, and out again.
 #include <filesystem>
 #include <fstream>
-#include <ostream>
 
 #include "admin/api/keyspaces.h"
-#include "base/digits.h"
 #include "cli/admin/verbs.h"
 #include "cli/arguments.h"
 #include "cli/text/format.h"

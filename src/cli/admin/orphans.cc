@@ -1,8 +1,6 @@
 // `distkv orphans ...`: lists and resolves the writes that a failover has lost.
 #include "admin/api/orphans.h"
 
-#include <ostream>
-
 #include "cli/admin/verbs.h"
 #include "cli/text/format.h"
 

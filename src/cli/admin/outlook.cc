@@ -1,7 +1,5 @@
 #include "cli/admin/outlook.h"
 
-#include <tuple>
-
 #include "cli/admin/verbs.h"
 #include "geo/geography.h"
 

@@ -1,5 +1,4 @@
 // `distkv region ...`: shows regions and their lag, and adds, compares, pauses and drops them.
-#include <ostream>
 
 #include "admin/api/conflicts.h"
 #include "cli/admin/verbs.h"

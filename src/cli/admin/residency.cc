@@ -1,8 +1,6 @@
 // `distkv residency`: prints the pin of a keyspace, and the ledger of every node.
 #include "admin/api/residency.h"
 
-#include <ostream>
-
 #include "cli/admin/verbs.h"
 #include "cli/text/format.h"
 

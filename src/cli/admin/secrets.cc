@@ -1,8 +1,6 @@
 // `distkv secrets`: replaces the cluster's secrets, and revokes certificates and join tokens.
 #include "admin/api/secrets.h"
 
-#include <ostream>
-
 #include "cli/admin/verbs.h"
 #include "cli/arguments.h"
 #include "cli/text/format.h"

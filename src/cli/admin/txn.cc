@@ -1,5 +1,4 @@
 // `distkv txn ...`: tells who holds locks, and who waits for them.
-#include <ostream>
 
 #include "admin/api/transactions.h"
 #include "cli/admin/verbs.h"

@@ -1,8 +1,5 @@
 #include "cli/admin/verbs.h"
 
-#include <ostream>
-#include <ranges>
-
 #include "cli/text/format.h"
 #include "cli/text/progress.h"
 #include "directory/contents.h"

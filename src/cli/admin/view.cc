@@ -1,5 +1,4 @@
 // `distkv view ...` and `distkv index ...`.
-#include <ostream>
 
 #include "admin/api/views.h"
 #include "cli/admin/verbs.h"

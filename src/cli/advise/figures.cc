@@ -1,7 +1,5 @@
 #include "cli/advise/figures.h"
 
-#include <cmath>
-
 #include "admin/keyspaces/history_text.h"
 #include "cli/admin/outlook.h"
 #include "cli/text/format.h"

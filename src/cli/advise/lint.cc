@@ -1,7 +1,6 @@
 #include "cli/advise/lint.h"
 
 #include <cstdlib>
-#include <ranges>
 
 #include "cli/admin/outlook.h"
 #include "cli/advise/plan.h"

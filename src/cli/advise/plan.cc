@@ -1,7 +1,5 @@
 #include "cli/advise/plan.h"
 
-#include <ranges>
-
 #include "admin/keyspaces/new_keyspace.h"
 #include "base/suggestion.h"
 #include "cli/admin/outlook.h"

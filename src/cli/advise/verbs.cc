@@ -1,8 +1,6 @@
 // `distkv advise ...`: which level and mode suit some data, and what they cost.
 #include "cli/admin/verbs.h"
 
-#include <ostream>
-
 #include "admin/keyspaces/history_text.h"
 #include "cli/admin/outlook.h"
 #include "cli/advise/figures.h"

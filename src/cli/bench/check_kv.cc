@@ -1,7 +1,5 @@
 #include "cli/bench/check_kv.h"
 
-#include <ostream>
-
 #include "cli/text/format.h"
 #include "cli/text/progress.h"
 #include "os/node.h"

@@ -2,9 +2,6 @@
 
 #include <sys/resource.h>
 
-#include <ostream>
-#include <ranges>
-
 #include "cli/resp_link.h"
 #include "cli/text/format.h"
 #include "load/etcd_conversation.h"

@@ -1,9 +1,7 @@
 // `distkv demo dial`: reads one key from afar at every level, while the home writes it.
-#include <ostream>
 
 #include "admin/api/cluster.h"
 #include "admin/api/keyspaces.h"
-#include "base/digits.h"
 #include "cli/admin/verbs.h"
 #include "cli/dev/faults.h"
 #include "cli/resp_link.h"

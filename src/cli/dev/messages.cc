@@ -2,7 +2,6 @@
 
 #include <filesystem>
 #include <fstream>
-#include <ostream>
 
 #include "admin/api/keyspaces.h"
 #include "cli/admin/admin_client.h"

@@ -1,5 +1,4 @@
 // `distkv planet ...`: cuts links, moves clocks and kills regions of a running `distkv dev`.
-#include <ostream>
 
 #include "cli/admin/verbs.h"
 #include "cli/dev/faults.h"

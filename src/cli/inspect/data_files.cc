@@ -2,8 +2,6 @@
 
 #include <filesystem>
 #include <fstream>
-#include <ostream>
-#include <ranges>
 #include <sstream>
 
 #include "cli/text/format.h"

@@ -1,5 +1,3 @@
-#include <ostream>
-
 #include "cli/physics/physics.h"
 #include "cli/text/format.h"
 #include "os/child.h"

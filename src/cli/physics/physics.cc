@@ -1,7 +1,5 @@
 #include "cli/physics/physics.h"
 
-#include <ostream>
-
 #include "base/suggestion.h"
 #include "cli/arguments.h"
 #include "cli/text/format.h"

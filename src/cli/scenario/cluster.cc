@@ -2,8 +2,6 @@
 
 #include <sys/wait.h>
 
-#include <ostream>
-
 #include "admin/api/cluster.h"
 #include "cli/resp_link.h"
 #include "cli/text/format.h"

@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <filesystem>
-#include <ostream>
 
 #include "cli/admin/verbs.h"
 #include "cli/arguments.h"

@@ -1,7 +1,6 @@
 #include <unistd.h>
 
 #include <filesystem>
-#include <ostream>
 
 #include "cli/server/private_file.h"
 #include "cli/server/secrets.h"

@@ -1,8 +1,5 @@
 #include "cli/server/init.h"
 
-#include <ostream>
-#include <ranges>
-
 #include "cli/arguments.h"
 #include "cli/server/private_file.h"
 #include "cli/server/secrets.h"

@@ -1,7 +1,6 @@
 #include "cli/server/keyring.h"
 
 #include <filesystem>
-#include <ranges>
 
 #include "cli/arguments.h"
 #include "cli/server/private_file.h"

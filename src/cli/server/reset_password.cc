@@ -4,10 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <ostream>
-
 #include "admin/secrets/trust.h"
-#include "base/digits.h"
 #include "cli/arguments.h"
 #include "node/joining/identity.h"
 #include "os/endpoint.h"

@@ -3,7 +3,6 @@
 #include <filesystem>
 
 #include "audit/chain.h"
-#include "base/digits.h"
 #include "cli/arguments.h"
 #include "cli/server/founder.h"
 #include "cli/server/private_file.h"

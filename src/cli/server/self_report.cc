@@ -1,7 +1,5 @@
 #include "cli/server/self_report.h"
 
-#include <ranges>
-
 #include "admin/api/operation.h"
 #include "base/version.h"
 #include "directory/pins.h"

@@ -1,7 +1,5 @@
 #include "cli/server/verbs.h"
 
-#include <ranges>
-
 #include "admin/api/cluster.h"
 #include "cli/dev/dev.h"
 #include "cli/help_text.h"

@@ -1,8 +1,5 @@
 #include "cli/shell/reply_text.h"
 
-#include <cmath>
-#include <ranges>
-
 #include "cli/text/format.h"
 #include "wire/base64.h"
 

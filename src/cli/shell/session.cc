@@ -1,7 +1,5 @@
 #include "cli/shell/session.h"
 
-#include <ostream>
-
 #include "cli/shell/commands.h"
 #include "cli/shell/editor.h"
 #include "cli/shell/reply_text.h"

@@ -1,7 +1,6 @@
 #include "cli/shell/shell.h"
 
 #include <istream>
-#include <ostream>
 
 #include "admin/api/cluster.h"
 #include "cli/admin/admin_client.h"

@@ -1,6 +1,5 @@
 // The names of arguments, for hints. The server has no use for them, so its table lacks them. A
 // test compares each row with the arity in that table. Brackets hold what may be left out.
-#include <ranges>
 
 #include "cli/shell/commands.h"
 

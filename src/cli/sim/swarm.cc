@@ -2,7 +2,6 @@
 
 #include <atomic>
 #include <fstream>
-#include <ostream>
 #include <semaphore>
 
 #include "cli/arguments.h"

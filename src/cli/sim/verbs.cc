@@ -2,7 +2,6 @@
 
 #include <iomanip>
 #include <istream>
-#include <ostream>
 #include <sstream>
 
 #include "cli/arguments.h"

@@ -1,7 +1,6 @@
 #include "cli/text/format.h"
 
 #include <cstdlib>
-#include <ostream>
 
 #include "time/text.h"
 

@@ -1,7 +1,5 @@
 #include "cli/text/progress.h"
 
-#include <ostream>
-
 #include "cli/text/format.h"
 
 namespace distkv::cli {

@@ -1,6 +1,5 @@
 #include "clock/ceiling_file.h"
 
-#include "base/codec.h"
 #include "base/crc32c.h"
 
 namespace distkv::clock {

@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/digits.h"
 #include "sim/one_node.h"
 
 namespace distkv::clock {

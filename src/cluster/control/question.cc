@@ -1,7 +1,5 @@
 #include "control/question.h"
 
-#include "base/fields.h"
-
 namespace distkv::control {
 
 using base::Like;

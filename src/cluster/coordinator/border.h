@@ -2,8 +2,6 @@
 // node's calls, and keeps the *ledger*: what they have carried of each pinned keyspace, and where.
 #pragma once
 
-#include <tuple>
-
 #include "directory/state.h"
 #include "peer/calls.h"
 

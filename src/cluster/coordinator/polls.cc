@@ -1,7 +1,5 @@
 #include "coordinator/polls.h"
 
-#include "base/fields.h"
-
 namespace distkv::coordinator {
 
 namespace {

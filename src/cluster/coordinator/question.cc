@@ -1,9 +1,5 @@
 #include "coordinator/question.h"
 
-#include <tuple>
-
-#include "base/fields.h"
-
 namespace distkv::coordinator {
 
 using base::Like;

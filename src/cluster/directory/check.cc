@@ -1,9 +1,5 @@
 #include "directory/check.h"
 
-#include <bit>
-#include <ranges>
-
-#include "base/digits.h"
 #include "directory/branch.h"
 #include "geo/geography.h"
 #include "model/slot.h"

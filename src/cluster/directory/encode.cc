@@ -4,7 +4,6 @@
 // added later is wrapped in `f.since(level, ...)`. Below that level it is not written, and decodes
 // as the value that was implied before the field existed.
 
-#include "base/fields.h"
 #include "directory/check.h"
 #include "directory/command.h"
 #include "model/feature_level.h"

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/digits.h"
 #include "directory/check.h"
 #include "directory/history_test.h"
 

@@ -2,7 +2,6 @@
 // member here, a part in the list below, and a row in admin/keyspaces/settings.cc.
 #pragma once
 
-#include "base/fields.h"
 #include "model/feature_level.h"
 #include "model/level.h"
 #include "model/memory_limit.h"

@@ -1,8 +1,5 @@
 #include "directory/policy_checks.h"
 
-#include <bit>
-#include <tuple>
-
 #include "directory/global.h"
 #include "directory/pins.h"
 #include "directory/splits.h"

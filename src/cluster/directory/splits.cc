@@ -1,7 +1,5 @@
 #include "directory/splits.h"
 
-#include <bit>
-
 #include "directory/apply/commands.h"
 #include "directory/branch.h"
 #include "directory/global.h"

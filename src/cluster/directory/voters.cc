@@ -1,7 +1,5 @@
 #include "directory/voters.h"
 
-#include <tuple>
-
 namespace distkv::directory {
 namespace {
 

@@ -1,6 +1,5 @@
 #include "orphans/orphan.h"
 
-#include "base/fields.h"
 #include "wire/crypto.h"
 
 namespace distkv::orphans {

@@ -1,8 +1,5 @@
 #include "orphans/search.h"
 
-#include <charconv>
-#include <ranges>
-
 #include "base/log.h"
 #include "base/overloaded.h"
 #include "commands/streams/events.h"

@@ -1,8 +1,6 @@
 // A node that leads a partition alone, for tests that are easier to state here than in a swarm.
 #pragma once
 
-#include <ranges>
-
 #include "clock/ceiling_file.h"
 #include "commands/table.h"
 #include "partition/machine/machine_story_test.h"

@@ -1,6 +1,5 @@
 #include "peer/call_frame.h"
 
-#include "base/fields.h"
 #include "world/switchboard.h"
 
 namespace distkv::peer {

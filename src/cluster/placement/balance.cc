@@ -1,7 +1,6 @@
 // Moves one replica at a time, or one each along a path of nodes. Nothing moves unless some node
 // has more than its share, rounded up, or less than its share, rounded down; so a balanced board
 // stays as it is, and after a node has come or gone only what must move does.
-#include <tuple>
 
 #include "placement/board.h"
 #include "placement/path.h"

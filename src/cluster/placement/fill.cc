@@ -1,5 +1,3 @@
-#include <tuple>
-
 #include "placement/board.h"
 #include "placement/ring.h"
 

@@ -1,7 +1,5 @@
 #include "placement/leaders.h"
 
-#include <tuple>
-
 #include "placement/board.h"
 #include "placement/path.h"
 

@@ -1,7 +1,5 @@
 #include "placement/planner.h"
 
-#include <tuple>
-
 #include "placement/board.h"
 
 namespace distkv::placement {

@@ -1,7 +1,5 @@
 #include "placement/ring.h"
 
-#include <tuple>
-
 #include "placement/cluster.h"
 
 namespace distkv::placement {

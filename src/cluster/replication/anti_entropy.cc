@@ -1,6 +1,5 @@
 #include "replication/anti_entropy.h"
 
-#include "base/fields.h"
 #include "commands/active/conflicts.h"
 #include "directory/pins.h"
 #include "model/slot.h"

@@ -1,6 +1,5 @@
 #include "replication/batch.h"
 
-#include "base/fields.h"
 #include "base/overloaded.h"
 
 namespace distkv::replication {

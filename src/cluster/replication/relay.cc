@@ -1,6 +1,5 @@
 #include "replication/relay.h"
 
-#include "base/fields.h"
 #include "world/deadline.h"
 
 namespace distkv::replication {

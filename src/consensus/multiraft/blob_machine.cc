@@ -1,6 +1,5 @@
 #include "multiraft/blob_machine.h"
 
-#include "base/codec.h"
 #include "base/crc32c.h"
 
 namespace distkv::multiraft {

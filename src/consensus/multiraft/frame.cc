@@ -1,6 +1,5 @@
 #include "multiraft/frame.h"
 
-#include "base/fields.h"
 #include "multiraft/group.h"
 
 namespace distkv::multiraft {

@@ -18,7 +18,6 @@
 // Frames may be lost, duplicated and reordered; every item must be safe to receive at any time.
 #pragma once
 
-#include "base/codec.h"
 #include "multiraft/fwd.h"
 #include "multiraft/machine.h"
 #include "raft/message.h"

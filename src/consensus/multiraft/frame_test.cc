@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes_test.h"
-#include "base/digits.h"
 
 namespace distkv::multiraft {
 namespace {

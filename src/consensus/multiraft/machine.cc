@@ -1,7 +1,5 @@
 #include "multiraft/machine.h"
 
-#include "base/fields.h"
-
 namespace distkv::multiraft {
 
 Bytes encode_members(const raft::Membership& membership) {

@@ -1,7 +1,5 @@
 #include "multiraft/notes.h"
 
-#include "base/fields.h"
-
 namespace distkv::multiraft {
 
 using base::Like;

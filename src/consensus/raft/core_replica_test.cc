@@ -1,5 +1,4 @@
 // One replica and its owner; see core_test.h.
-#include <ranges>
 
 #include "raft/core_test.h"
 

@@ -1,7 +1,5 @@
 #include "raft/membership.h"
 
-#include "base/fields.h"
-
 namespace distkv::raft {
 
 namespace {

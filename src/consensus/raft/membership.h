@@ -12,7 +12,6 @@
 //     byte    auto_leave
 #pragma once
 
-#include "base/codec.h"
 #include "raft/entry.h"
 
 namespace distkv::raft {

@@ -1,7 +1,5 @@
 #include "raft/message.h"
 
-#include "base/fields.h"
-
 namespace distkv::raft {
 
 namespace {

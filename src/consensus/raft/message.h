@@ -2,7 +2,6 @@
 // every message must be safe to receive at any time, from any present or former member.
 #pragma once
 
-#include "base/codec.h"
 #include "raft/entry.h"
 #include "raft/membership.h"
 #include "time/hlc.h"

@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes_test.h"
-#include "base/digits.h"
 #include "base/rng.h"
 
 namespace distkv::raft {

@@ -3,7 +3,6 @@
 #include <cstring>
 
 #include "base/crc32c.h"
-#include "base/fields.h"
 
 namespace distkv::wal {
 

@@ -27,7 +27,6 @@
 // where the header of a record is damaged too.
 #pragma once
 
-#include "base/codec.h"
 #include "wal/record.h"
 
 namespace distkv::wal {

@@ -1,7 +1,5 @@
 #include "wal/index.h"
 
-#include <ranges>
-
 namespace distkv::wal {
 
 const GroupLog* Index::find(GroupId group) const {

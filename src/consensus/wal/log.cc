@@ -1,7 +1,5 @@
 #include "wal/log.h"
 
-#include <ranges>
-
 #include "world/deadline.h"
 
 namespace distkv::wal {

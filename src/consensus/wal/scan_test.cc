@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/digits.h"
 #include "base/rng.h"
 #include "wal/segments.h"
 

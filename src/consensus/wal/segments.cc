@@ -1,6 +1,5 @@
 #include "wal/segments.h"
 
-#include "base/digits.h"
 #include "wal/index.h"
 
 namespace distkv::wal {

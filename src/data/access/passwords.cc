@@ -2,7 +2,6 @@
 
 #include <sodium.h>
 
-#include "base/digits.h"
 #include "wire/crypto.h"
 
 namespace distkv::access {

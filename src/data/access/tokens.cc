@@ -2,12 +2,6 @@
 
 #include <sodium.h>
 
-#include <ranges>
-
-#include "base/codec.h"
-#include "base/digits.h"
-#include "base/fields.h"
-
 namespace distkv::access {
 
 namespace {

@@ -1,7 +1,6 @@
 #include "access/users.h"
 
 #include "access/passwords.h"
-#include "base/digits.h"
 #include "model/memory_limit.h"
 #include "time/text.h"
 

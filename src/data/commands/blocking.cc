@@ -1,8 +1,5 @@
 #include "commands/blocking.h"
 
-#include <cmath>
-
-#include "base/fields.h"
 #include "commands/words.h"
 
 namespace distkv::commands {

@@ -1,7 +1,5 @@
 #include "commands/permit.h"
 
-#include <bit>
-
 #include "commands/words.h"
 
 namespace distkv::commands {

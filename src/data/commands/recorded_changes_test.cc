@@ -1,7 +1,6 @@
 // A replica applies the changes of a leader that may run another release. So a workspace must log
 // what that of release 1.0 did, byte for byte. If it failed to name a superseded version, for
 // example, that version would show again once its tombstone is trimmed.
-#include <ranges>
 
 #include <gtest/gtest.h>
 

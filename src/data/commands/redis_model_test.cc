@@ -1,7 +1,6 @@
 #include "commands/redis_model_test.h"
 
 #include <cerrno>
-#include <cmath>
 #include <cstdio>
 #include <cstdlib>
 

@@ -1,6 +1,5 @@
 #include "commands/scan.h"
 
-#include "base/digits.h"
 #include "commands/collections/collection.h"
 #include "commands/collections/index.h"
 #include "commands/replies.h"

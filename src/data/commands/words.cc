@@ -1,9 +1,6 @@
 #include "commands/words.h"
 
-#include <charconv>
-#include <cmath>
 #include <limits>
-#include <ranges>
 #include <system_error>
 
 #include "wire/resp.h"

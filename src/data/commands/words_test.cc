@@ -1,7 +1,5 @@
 #include "commands/words.h"
 
-#include <tuple>
-
 #include <gtest/gtest.h>
 
 #include "base/rng.h"

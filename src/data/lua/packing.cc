@@ -1,6 +1,5 @@
 // The libraries that pack values into binary strings, and unpack them: cmsgpack and struct.
 
-#include <bit>
 #include <climits>
 
 #include "lua/state.h"

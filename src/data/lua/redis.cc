@@ -1,7 +1,6 @@
 // The table `redis`.
 
 #include <cctype>
-#include <charconv>
 
 #include "lua/state.h"
 #include "wire/crypto.h"

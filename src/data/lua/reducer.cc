@@ -1,7 +1,5 @@
 #include "lua/reducer.h"
 
-#include <cmath>
-
 #include "lua/state.h"
 
 namespace distkv::lua {

@@ -1,5 +1,4 @@
 // Replies of commands become Lua values, and the value of a script becomes a reply.
-#include <charconv>
 
 #include "lua/state.h"
 

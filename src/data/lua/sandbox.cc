@@ -1,5 +1,4 @@
 // The globals that a script sees. It can change none of them, and reaches nothing outside.
-#include <cmath>
 #include <cstdlib>
 
 extern "C" {

@@ -1,7 +1,6 @@
 #include "admin/calls.h"
 
 #include "admin/api/keyspaces.h"
-#include "base/fields.h"
 #include "model/hidden.h"
 #include "wire/http/http_target.h"
 #include "wire/json.h"

@@ -1,6 +1,5 @@
 #include "audit/chain.h"
 
-#include "base/fields.h"
 #include "wire/base64.h"
 #include "wire/crypto.h"
 

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/digits.h"
 #include "wire/base64.h"
 #include "wire/crypto.h"
 

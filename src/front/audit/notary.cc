@@ -1,6 +1,5 @@
 #include "audit/notary.h"
 
-#include "base/fields.h"
 #include "world/deadline.h"
 
 namespace distkv::audit {

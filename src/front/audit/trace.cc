@@ -1,5 +1,3 @@
-#include <ranges>
-
 #include "audit/routes.h"
 #include "base/log.h"
 #include "commands/active/cells.h"

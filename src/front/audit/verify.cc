@@ -2,7 +2,6 @@
 
 #include "audit/chain.h"
 #include "audit/notary.h"
-#include "base/digits.h"
 #include "base/glob.h"
 #include "base/log.h"
 #include "commands/copies/pieces.h"

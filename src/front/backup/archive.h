@@ -10,7 +10,6 @@
 #include "backup/manifest.h"
 #include "backup/object_store.h"
 #include "backup/seal.h"
-#include "base/codec.h"
 #include "model/journal.h"
 
 namespace distkv::backup {

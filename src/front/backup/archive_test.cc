@@ -5,7 +5,6 @@
 
 #include "backup/plan.h"
 #include "backup/upkeep.h"
-#include "base/digits.h"
 
 namespace distkv::backup {
 namespace {

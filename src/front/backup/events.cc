@@ -1,9 +1,6 @@
 #include "backup/events.h"
 
-#include <ranges>
-
 #include "backup/upkeep.h"
-#include "base/digits.h"
 #include "commands/streams/archive.h"
 #include "wire/base64.h"
 #include "wire/http/http_target.h"

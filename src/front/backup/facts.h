@@ -5,8 +5,6 @@
 // *identity*, which is the id of its cluster and its own id there.
 #pragma once
 
-#include <ranges>
-
 #include "admin/calls.h"
 #include "backup/archive.h"
 #include "backup/manifest.h"

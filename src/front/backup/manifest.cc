@@ -4,7 +4,6 @@
 
 #include "backup/object_store.h"
 #include "backup/seal.h"
-#include "base/fields.h"
 
 namespace distkv::backup {
 

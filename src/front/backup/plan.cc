@@ -1,7 +1,5 @@
 #include "backup/plan.h"
 
-#include <ranges>
-
 #include "backup/settings.h"
 #include "backup/upkeep.h"
 #include "base/log.h"

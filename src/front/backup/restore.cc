@@ -1,7 +1,5 @@
 #include "backup/restore.h"
 
-#include <ranges>
-
 #include "admin/api/regions.h"
 #include "backup/creation.h"
 #include "backup/facts.h"

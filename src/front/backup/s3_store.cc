@@ -6,7 +6,6 @@
 #include "backup/manifest.h"
 #include "backup/object_store.h"
 #include "backup/seal.h"
-#include "base/digits.h"
 #include "os/node.h"
 #include "time/instant.h"
 #include "time/text.h"

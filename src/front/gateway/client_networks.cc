@@ -2,7 +2,6 @@
 
 #include <arpa/inet.h>
 
-#include "base/digits.h"
 #include "base/log.h"
 #include "directory/region_names.h"
 #include "world/stream.h"

@@ -1,7 +1,5 @@
 #include "gateway/command_json.h"
 
-#include <cmath>
-
 #include "http/fields.h"
 #include "http/problem.h"
 #include "wire/base64.h"

@@ -1,7 +1,5 @@
-
 #include <iterator>
 
-#include "base/digits.h"
 #include "commands/words.h"
 #include "gateway/commands_route.h"
 #include "gateway/coordination_calls.h"

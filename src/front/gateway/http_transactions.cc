@@ -1,8 +1,5 @@
 #include "gateway/http_transactions.h"
 
-#include <charconv>
-
-#include "base/digits.h"
 #include "http/caller.h"
 #include "http/problem.h"
 

@@ -1,9 +1,5 @@
 #include "http/context.h"
 
-#include <charconv>
-#include <cmath>
-
-#include "base/digits.h"
 #include "consistency/need.h"
 #include "http/caller.h"
 #include "http/problem.h"

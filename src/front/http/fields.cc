@@ -1,8 +1,5 @@
 #include "http/fields.h"
 
-#include <charconv>
-#include <ranges>
-
 #include "base/suggestion.h"
 
 namespace distkv::http {

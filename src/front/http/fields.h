@@ -14,7 +14,6 @@
 // by the same kind of list, whose fields refer to no member: see has() at the end of this file.
 #pragma once
 
-#include "base/fields.h"
 #include "wire/json.h"
 
 namespace distkv::http {

@@ -1,5 +1,4 @@
 // Describes the table of routes in OpenAPI 3.1: https://spec.openapis.org/oas/v3.1.0
-#include <ranges>
 
 #include "base/version.h"
 #include "commands/words.h"

@@ -1,7 +1,5 @@
 #include "http/route_table.h"
 
-#include <ranges>
-
 #include "base/suggestion.h"
 #include "http/fields.h"
 #include "http/problem.h"

@@ -1,7 +1,5 @@
 #include "http/schemas.h"
 
-#include <ranges>
-
 #include "http/problem.h"
 
 namespace distkv::http {

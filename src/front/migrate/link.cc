@@ -1,6 +1,5 @@
 #include "migrate/link.h"
 
-#include "base/digits.h"
 #include "wire/resp.h"
 #include "world/deadline.h"
 

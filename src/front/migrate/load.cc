@@ -1,6 +1,5 @@
 #include "migrate/load.h"
 
-#include "base/digits.h"
 #include "commands/copies/pieces.h"
 
 namespace distkv::migrate {

@@ -1,7 +1,5 @@
 #include "migrate/note.h"
 
-#include "base/fields.h"
-
 namespace distkv::migrate {
 
 void fields(auto& f, base::Like<ReplicaPosition> auto& place) {

@@ -1,9 +1,6 @@
 #include "migrate/source.h"
 
-#include <ranges>
-
 #include "admin/http_call.h"
-#include "base/digits.h"
 #include "commands/words.h"
 #include "migrate/rdb/reader.h"
 #include "model/slot.h"

@@ -1,6 +1,5 @@
 #include "migrate/translate.h"
 
-#include "base/digits.h"
 #include "commands/copies/fill.h"
 #include "commands/copies/pieces.h"
 #include "commands/words.h"

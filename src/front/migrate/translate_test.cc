@@ -1,10 +1,7 @@
 #include "migrate/translate.h"
 
-#include <ranges>
-
 #include <gtest/gtest.h>
 
-#include "base/digits.h"
 #include "migrate/note.h"
 
 namespace distkv::migrate {

@@ -1,6 +1,5 @@
 #include "resp/grammar_test.h"
 
-#include <cmath>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>

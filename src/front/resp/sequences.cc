@@ -1,6 +1,5 @@
 #include "resp/sequences.h"
 
-#include "base/digits.h"
 #include "commands/coordination/sequences.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"

@@ -1,7 +1,5 @@
 #include "service/consistency.h"
 
-#include <charconv>
-
 #include "commands/words.h"
 #include "model/session_token.h"
 #include "time/offset.h"

@@ -2,8 +2,6 @@
 // and imports need nothing else of a node.
 #pragma once
 
-#include "base/digits.h"
-#include "base/fields.h"
 #include "commands/copies/fill.h"
 #include "commands/labels.h"
 #include "service/cluster.h"

@@ -3,8 +3,6 @@
 // child count as its parent's.
 #pragma once
 
-#include <tuple>
-
 #include "service/cluster.h"
 #include "world/scope.h"
 #include "world/signal.h"

@@ -2,8 +2,6 @@
 
 #include <queue>
 
-#include "base/digits.h"
-#include "base/fields.h"
 #include "commands/words.h"
 #include "model/slot.h"
 #include "time/text.h"

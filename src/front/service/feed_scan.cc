@@ -1,7 +1,6 @@
 // The scan with which a feed from a snapshot begins. It reads each key at another moment. The
 // journal then plays from before the scan, and so brings all keys to one moment.
 
-#include "base/fields.h"
 #include "crdt/field.h"
 #include "model/slot.h"
 #include "service/feed.h"

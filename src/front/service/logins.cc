@@ -1,10 +1,6 @@
 #include "service/logins.h"
 
-#include <ranges>
-
 #include "access/passwords.h"
-#include "base/digits.h"
-#include "base/fields.h"
 #include "world/deadline.h"
 
 namespace distkv::service {

@@ -1,7 +1,5 @@
 #include "service/service.h"
 
-#include <charconv>
-
 namespace distkv::service {
 
 Task<Result<wire::Json>> Service::trace_without_journal(TraceQuery /*query*/) {

@@ -1,6 +1,5 @@
 #include "service/views.h"
 
-#include "base/fields.h"
 #include "commands/words.h"
 #include "service/copies.h"
 

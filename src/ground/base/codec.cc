@@ -1,4 +1,4 @@
-#include "base/codec.h"
+#include "base/prelude.h"
 
 namespace distkv::base {
 namespace {

@@ -8,7 +8,9 @@
 #include <concepts>
 #include <cstring>
 
-#include "base/prelude.h"
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/result.h"
 
 namespace distkv::base {
 

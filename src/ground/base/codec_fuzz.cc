@@ -1,6 +1,6 @@
 // Decodes arbitrary bytes, in an order that the bytes themselves choose. Nothing may crash. Each
 // value has one encoding, so a decoded value must encode to the same bytes.
-#include "base/codec.h"
+#include "base/prelude.h"
 
 namespace {
 

@@ -1,5 +1,3 @@
-#include "base/codec.h"
-
 #include <gtest/gtest.h>
 
 #include "base/bytes_test.h"

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <charconv>
+#include <cstdint>
+#include <optional>
 
-#include "base/prelude.h"
+#include "base/bytes.h"
 
 namespace distkv::base {
 

@@ -1,4 +1,4 @@
-#include "base/fields.h"
+#include "base/prelude.h"
 
 namespace distkv::base {
 

@@ -19,11 +19,13 @@
 // is called as each(f, value).
 #pragma once
 
-#include <bit>
-#include <concepts>
-#include <type_traits>
+#include <array>
+#include <optional>
+#include <variant>
 
 #include "base/codec.h"
+#include "base/id.h"
+#include "base/limits.h"
 
 namespace distkv::base {
 

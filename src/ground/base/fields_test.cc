@@ -1,6 +1,6 @@
-#include "base/fields.h"
-
 #include <gtest/gtest.h>
+
+#include "base/prelude.h"
 
 namespace distkv::base::example {
 

@@ -1,7 +1,6 @@
 #include "base/glob.h"
 
 #include <bitset>
-#include <tuple>
 
 namespace distkv::base {
 

@@ -1,5 +1,5 @@
 // What nearly every file of DistKV uses: the commonest parts of the standard library, and the few
-// things that our code adds to the language (Result, CHECK, ids, limits, planted bugs).
+// things that our code adds to the language (Result, CHECK, ids, limits, formats, planted bugs).
 //
 // Every header outside this list includes the prelude, directly or through another of our headers.
 // So no file names any of these again, and its own list of includes shows what is special about it:
@@ -8,7 +8,10 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
+#include <charconv>
 #include <chrono>
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -16,16 +19,22 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <ostream>
+#include <ranges>
 #include <set>
 #include <span>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/codec.h"
+#include "base/digits.h"
+#include "base/fields.h"
 #include "base/id.h"
 #include "base/limits.h"
 #include "base/mutant.h"

@@ -1,7 +1,5 @@
 #include "base/rng.h"
 
-#include <bit>
-
 namespace distkv::base {
 namespace {
 

@@ -1,7 +1,5 @@
 #include "geo/geography.h"
 
-#include <charconv>
-#include <cmath>
 #include <cstdio>
 
 #include <GeographicLib/Geodesic.hpp>

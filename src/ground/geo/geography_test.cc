@@ -1,6 +1,5 @@
 #include "geo/geography.h"
 
-#include <cmath>
 #include <limits>
 
 #include <gtest/gtest.h>

@@ -6,8 +6,6 @@
 // As in Prometheus, a bucket includes its upper end.
 #pragma once
 
-#include <bit>
-
 #include "time/instant.h"
 
 namespace distkv::metrics {

@@ -1,8 +1,5 @@
 #include "metrics/metrics_text.h"
 
-#include <charconv>
-#include <cmath>
-
 namespace distkv::metrics {
 
 namespace {

@@ -1,7 +1,5 @@
 #include "metrics/metrics_text.h"
 
-#include <cmath>
-
 #include <gtest/gtest.h>
 
 namespace distkv::metrics {

@@ -1,7 +1,5 @@
 #include "model/entry_header.h"
 
-#include "base/fields.h"
-
 namespace distkv::model {
 
 void fields(auto& f, base::Like<EntryHeader> auto& header) {

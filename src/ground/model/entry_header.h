@@ -16,7 +16,6 @@
 //     bit 9   begins a tenure: no bytes; from feature level 2 on
 #pragma once
 
-#include "base/codec.h"
 #include "model/origin.h"
 #include "model/version_vector.h"
 

@@ -1,7 +1,5 @@
 #include "model/event.h"
 
-#include "base/fields.h"
-
 namespace distkv::model {
 
 using base::Like;

@@ -3,7 +3,6 @@
 // See docs/decisions/0030-events.md.
 #pragma once
 
-#include "base/codec.h"
 #include "model/key_name.h"
 #include "time/hlc.h"
 

@@ -1,7 +1,5 @@
 #include "model/explanation.h"
 
-#include "base/fields.h"
-
 namespace distkv::model {
 
 Span Span::of(MonoTime from, MonoTime until) {

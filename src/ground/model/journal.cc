@@ -1,7 +1,5 @@
 #include "model/journal.h"
 
-#include "base/fields.h"
-
 namespace distkv::model {
 
 using base::Like;

@@ -1,7 +1,6 @@
 // What a feed reads from the journal of one partition. See docs/decisions/0043-the-journal.md.
 #pragma once
 
-#include "base/codec.h"
 #include "model/context.h"
 #include "model/hidden.h"
 #include "model/key_name.h"

@@ -1,7 +1,5 @@
 #include "model/memory_limit.h"
 
-#include <charconv>
-
 namespace distkv::model {
 
 namespace {

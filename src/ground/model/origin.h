@@ -7,7 +7,6 @@
 
 #include <compare>
 
-#include "base/codec.h"
 #include "time/hlc.h"
 
 namespace distkv::model {

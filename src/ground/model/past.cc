@@ -1,7 +1,5 @@
 #include "model/past.h"
 
-#include "base/fields.h"
-
 namespace distkv::model {
 
 using base::Like;

@@ -1,6 +1,5 @@
 #include "model/request.h"
 
-#include "base/fields.h"
 #include "model/hidden.h"
 #include "model/slot.h"
 

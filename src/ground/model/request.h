@@ -5,7 +5,6 @@
 // request calls check() first, because only there can a violation be reported to the client.
 #pragma once
 
-#include "base/codec.h"
 #include "model/context.h"
 #include "model/entry_header.h"
 #include "model/key_name.h"

@@ -1,6 +1,5 @@
 #include "model/scan.h"
 
-#include "base/fields.h"
 #include "model/prefixes.h"
 
 namespace distkv::model {

@@ -8,8 +8,6 @@
 // their number cuts each in two and moves no slot elsewhere.
 #pragma once
 
-#include <bit>
-
 #include "model/key_name.h"
 
 namespace distkv::model {

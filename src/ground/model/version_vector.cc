@@ -1,8 +1,5 @@
 #include "model/version_vector.h"
 
-#include <charconv>
-#include <ranges>
-
 namespace distkv::model {
 
 Hlc VersionVector::of_several(const Origin& origin) const {

@@ -2,7 +2,6 @@
 // there has not been seen at all.
 #pragma once
 
-#include "base/codec.h"
 #include "model/origin.h"
 
 namespace distkv::model {

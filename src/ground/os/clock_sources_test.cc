@@ -4,7 +4,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/codec.h"
 #include "os/testbed_test.h"
 
 namespace distkv::os::test {

@@ -1,7 +1,5 @@
 #include "time/causality.h"
 
-#include <tuple>
-
 namespace distkv::time {
 namespace {
 

@@ -1,9 +1,5 @@
 #include "time/clock_sources.h"
 
-#include <cmath>
-
-#include "base/codec.h"
-#include "base/digits.h"
 #include "time/text.h"
 
 namespace distkv::time {

@@ -1,7 +1,6 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes_test.h"
-#include "base/codec.h"
 #include "base/rng.h"
 #include "time/clock_sources.h"
 #include "time/error_of_test.h"

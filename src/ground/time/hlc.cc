@@ -1,7 +1,5 @@
 #include "time/hlc.h"
 
-#include "base/digits.h"
-
 namespace distkv::time {
 namespace {
 

@@ -12,7 +12,6 @@
 
 #include <compare>
 
-#include "base/codec.h"
 #include "time/instant.h"
 
 namespace distkv::time {

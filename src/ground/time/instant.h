@@ -3,8 +3,6 @@
 // reading may go back.
 #pragma once
 
-#include <cmath>
-
 #include "base/prelude.h"
 
 namespace distkv::time {

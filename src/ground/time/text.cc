@@ -1,9 +1,6 @@
 #include "time/text.h"
 
-#include <charconv>
 #include <cstdio>
-
-#include "base/digits.h"
 
 namespace distkv::time {
 namespace {

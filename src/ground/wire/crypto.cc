@@ -5,8 +5,6 @@
 #include <openssl/evp.h>
 #include <openssl/sha.h>
 
-#include "base/digits.h"
-
 namespace distkv::wire {
 
 Digest digest_of(std::string_view bytes) {

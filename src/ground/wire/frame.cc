@@ -1,9 +1,6 @@
 #include "wire/frame.h"
 
-#include <bit>
-
 #include "base/crc32c.h"
-#include "base/fields.h"
 
 namespace distkv::wire {
 namespace {

@@ -1,13 +1,9 @@
 #include "wire/json.h"
 
-#include <charconv>
-#include <cmath>
 #include <iterator>
 #include <type_traits>
 
 #include <boost/json/basic_parser_impl.hpp>
-
-#include "base/digits.h"
 
 namespace distkv::wire {
 namespace {

@@ -1,7 +1,5 @@
 #include "wire/resp.h"
 
-#include <charconv>
-
 namespace distkv::wire {
 
 std::optional<std::int64_t> parse_resp_integer(ByteView text) {

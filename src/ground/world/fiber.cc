@@ -2,8 +2,6 @@
 
 #include <ucontext.h>
 
-#include <bit>
-
 #if __has_feature(address_sanitizer)
 #include <sanitizer/common_interface_defs.h>
 #endif

@@ -1,7 +1,5 @@
 #include "world/stream.h"
 
-#include "base/digits.h"
-
 namespace distkv::world {
 
 Result<Endpoint> parse_endpoint(std::string_view text) {

@@ -1,7 +1,5 @@
 #include "load/etcd_message.h"
 
-#include "base/codec.h"
-
 namespace distkv::load {
 
 namespace {

@@ -1,7 +1,5 @@
 #include "load/grpc_client.h"
 
-#include <charconv>
-
 #include <nghttp2/nghttp2.h>
 
 namespace distkv::load {

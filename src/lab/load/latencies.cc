@@ -1,8 +1,5 @@
 #include "load/latencies.h"
 
-#include <bit>
-#include <cmath>
-
 namespace distkv::load {
 
 namespace {

@@ -1,7 +1,5 @@
 #include "load/permutation.h"
 
-#include <bit>
-
 namespace distkv::load {
 
 Permutation::Permutation(std::uint64_t size)

@@ -1,7 +1,5 @@
 #include "load/permutation.h"
 
-#include <cmath>
-
 #include <gtest/gtest.h>
 
 namespace distkv::load {

@@ -1,6 +1,5 @@
 #include "load/recipe.h"
 
-#include <charconv>
 #include <numeric>
 
 namespace distkv::load {

@@ -1,7 +1,5 @@
 #include "load/resp_conversation.h"
 
-#include <charconv>
-
 namespace distkv::load {
 namespace {
 

@@ -1,7 +1,5 @@
 #include "load/routes.h"
 
-#include <charconv>
-
 #include "model/key_name.h"
 #include "model/slot.h"
 

@@ -1,7 +1,5 @@
 #include "load/workload.h"
 
-#include <cmath>
-
 #include <gtest/gtest.h>
 
 namespace distkv::load {

@@ -1,7 +1,5 @@
 #include "load/zipf.h"
 
-#include <cmath>
-
 namespace distkv::load {
 
 Zipf::Zipf(std::uint64_t ranks, double theta) : theta_(theta) {

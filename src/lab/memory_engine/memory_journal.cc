@@ -2,7 +2,6 @@
 
 #include <cstring>
 
-#include "base/codec.h"
 #include "base/crc32c.h"
 
 namespace distkv::memory_engine::journal {

@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/digits.h"
-
 namespace distkv::memory_engine::journal {
 namespace {
 

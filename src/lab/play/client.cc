@@ -1,9 +1,5 @@
 #include "play/client.h"
 
-#include <ranges>
-
-#include "base/digits.h"
-
 namespace distkv::play {
 
 using wire::RespValue;

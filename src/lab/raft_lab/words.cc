@@ -1,6 +1,5 @@
 #include "raft_lab/words.h"
 
-#include "base/digits.h"
 #include "base/suggestion.h"
 
 namespace distkv::raft_lab {

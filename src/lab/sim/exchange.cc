@@ -1,7 +1,5 @@
 #include "sim/exchange.h"
 
-#include <charconv>
-
 namespace distkv::sim {
 namespace {
 

@@ -2,7 +2,6 @@
 
 #include "access/users.h"
 #include "admin/api/nodes.h"
-#include "base/digits.h"
 #include "world/scope.h"
 #include "world/signal.h"
 

@@ -1,7 +1,6 @@
 #include "node/access/users_copy.h"
 
 #include "base/crc32c.h"
-#include "base/fields.h"
 #include "world/deadline.h"
 
 namespace distkv::node {

@@ -1,9 +1,6 @@
 #include "node/assembly/folders.h"
 
-#include <charconv>
-
 #include "base/crc32c.h"
-#include "base/digits.h"
 #include "world/deadline.h"
 
 namespace distkv::node {

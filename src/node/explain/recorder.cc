@@ -1,6 +1,5 @@
 #include "node/explain/recorder.h"
 
-#include "base/fields.h"
 #include "node/settings/settings.h"
 
 namespace distkv::node {

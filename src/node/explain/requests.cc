@@ -1,7 +1,6 @@
 #include "node/explain/requests.h"
 
 #include <iterator>
-#include <ranges>
 
 #include "node/explain/waterfall.h"
 

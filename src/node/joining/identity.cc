@@ -1,7 +1,6 @@
 #include "node/joining/identity.h"
 
 #include "base/crc32c.h"
-#include "base/digits.h"
 #include "directory/check.h"
 #include "geo/geography.h"
 

@@ -1,9 +1,6 @@
 #include "node/joining/joining.h"
 
-#include <charconv>
-
 #include "access/tokens.h"
-#include "base/digits.h"
 #include "directory/region_names.h"
 #include "node/joining/invitations.h"
 #include "node/joining/meeting.h"

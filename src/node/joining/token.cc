@@ -4,7 +4,6 @@
 
 #include "access/passwords.h"
 #include "access/tokens.h"
-#include "base/digits.h"
 #include "wire/crypto.h"
 
 namespace distkv::node {

@@ -1,7 +1,5 @@
 #include "node/places/places.h"
 
-#include <ranges>
-
 #include "admin/keyspaces/new_keyspace.h"
 #include "directory/branch.h"
 #include "directory/pins.h"

@@ -1,8 +1,6 @@
 #include "node/recovery/recovery.h"
 
-#include "base/codec.h"
 #include "base/crc32c.h"
-#include "base/fields.h"
 #include "control/directory_copy.h"
 #include "directory/splits.h"
 #include "multiraft/host.h"

@@ -1,8 +1,5 @@
 #include "node/secrets/keeper.h"
 
-#include <ranges>
-#include <tuple>
-
 #include "access/passwords.h"
 #include "access/tokens.h"
 #include "audit/chain.h"

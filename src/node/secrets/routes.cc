@@ -2,10 +2,7 @@
 // keepers of all nodes do the rest, so nothing depends on the caller or on this node afterwards.
 #include "admin/routes/routes.h"
 
-#include <ranges>
-
 #include "access/tokens.h"
-#include "base/digits.h"
 #include "node/secrets/keeper.h"
 
 namespace distkv::node {

@@ -1,5 +1,4 @@
 // The only file that knows the parser of TOML, which takes seconds to compile.
-#include <tuple>
 
 #include <toml++/toml.h>
 

@@ -1,8 +1,5 @@
 #include "node/settings/settings.h"
 
-#include <bit>
-
-#include "base/digits.h"
 #include "base/suggestion.h"
 #include "node/settings/table.h"
 #include "world/stream.h"

@@ -1,8 +1,5 @@
 #include "node/settings/table.h"
 
-#include <charconv>
-#include <ranges>
-
 #include "base/overloaded.h"
 #include "directory/check.h"
 #include "directory/region_names.h"

@@ -1,5 +1,4 @@
 #include "admin/keyspaces/new_keyspace.h"
-#include "base/digits.h"
 #include "commands/copies/pieces.h"
 #include "commands/streams/events.h"
 #include "commands/words.h"

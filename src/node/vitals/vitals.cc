@@ -1,8 +1,6 @@
 #include "node/vitals/vitals.h"
 
-#include <cmath>
 #include <numeric>
-#include <ranges>
 
 #include "admin/api/nodes.h"
 #include "admin/status/cluster_status.h"

@@ -1,9 +1,5 @@
 #include "crdt/cell.h"
 
-#include <bit>
-
-#include "base/fields.h"
-
 namespace distkv::crdt {
 
 namespace {

@@ -19,7 +19,6 @@
 //     amount: signed varint whole part; with bit 4 also 8 bytes, the real part as IEEE 754
 #pragma once
 
-#include "base/codec.h"
 #include "crdt/field.h"
 #include "model/version_vector.h"
 

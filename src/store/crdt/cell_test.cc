@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/digits.h"
 #include "crdt/header.h"
 #include "crdt/key_state.h"
 #include "crdt/merge.h"

@@ -1,12 +1,5 @@
 #include "crdt/elements.h"
 
-#include <bit>
-#include <charconv>
-#include <cmath>
-
-#include "base/codec.h"
-#include "base/digits.h"
-
 namespace distkv::crdt {
 
 Result<void> check_value(ByteView value) {

@@ -2,8 +2,6 @@
 
 #include <iterator>
 
-#include "base/fields.h"
-
 namespace distkv::crdt {
 
 using Setting = ExpirySetting;

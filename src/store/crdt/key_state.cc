@@ -1,7 +1,5 @@
 #include "crdt/key_state.h"
 
-#include "base/codec.h"
-
 namespace distkv::crdt {
 
 namespace {

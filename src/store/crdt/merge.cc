@@ -1,8 +1,5 @@
 #include "crdt/merge.h"
 
-#include <bit>
-
-#include "base/codec.h"
 #include "crdt/position.h"
 #include "crdt/types/bounded_counter.h"
 #include "crdt/types/hyperloglog.h"

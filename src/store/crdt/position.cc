@@ -1,9 +1,5 @@
 #include "crdt/position.h"
 
-#include <bit>
-
-#include "base/codec.h"
-
 namespace distkv::crdt {
 
 namespace {

@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/codec.h"
 #include "crdt/merge.h"
 #include "crdt/writer.h"
 

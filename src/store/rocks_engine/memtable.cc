@@ -1,7 +1,6 @@
 #include "rocks_engine/memtable.h"
 
 #include <atomic>
-#include <bit>
 #include <cstring>
 #include <new>
 

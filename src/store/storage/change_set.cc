@@ -6,7 +6,6 @@
 
 #include <boost/sort/pdqsort/pdqsort.hpp>
 
-#include "base/fields.h"
 #include "crdt/position.h"
 #include "storage/version_key.h"
 

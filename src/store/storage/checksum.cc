@@ -2,7 +2,6 @@
 
 #include <xxhash.h>
 
-#include "base/codec.h"
 #include "crdt/merge.h"
 #include "storage/key_load.h"
 

@@ -21,7 +21,6 @@
 
 #include <concepts>
 
-#include "base/codec.h"
 #include "world/task.h"
 
 namespace distkv::storage {

@@ -1,7 +1,5 @@
 #include "storage/engine_conformance_test.h"
 
-#include "base/digits.h"
-
 namespace distkv::storage::conformance {
 
 using base::Rng;

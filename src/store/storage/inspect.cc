@@ -1,6 +1,5 @@
 #include "storage/inspect.h"
 
-#include "base/digits.h"
 #include "crdt/key_state.h"
 #include "storage/key_load.h"
 #include "storage/version_key.h"

@@ -5,7 +5,6 @@
 
 #include <new>
 
-#include "base/codec.h"
 #include "crdt/key_state.h"
 #include "model/op.h"
 #include "storage/buffer_pool.h"

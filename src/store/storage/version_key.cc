@@ -1,10 +1,6 @@
 #include "storage/version_key.h"
 
-#include <bit>
 #include <concepts>
-
-#include "base/codec.h"
-#include "base/fields.h"
 
 namespace distkv::storage {
 

@@ -1,6 +1,5 @@
 #include "storage/versions_model_test.h"
 
-#include "base/digits.h"
 #include "storage/buffer_pool.h"
 #include "storage/change_set.h"
 #include "storage/checksum.h"

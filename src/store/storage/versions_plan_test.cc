@@ -1,6 +1,5 @@
 // Makes the plan: the writes of three regions, and the order in which they arrive.
 
-#include "base/codec.h"
 #include "base/rng.h"
 #include "crdt/types/siblings.h"
 #include "crdt/writer.h"

@@ -2,8 +2,6 @@
 
 #include <xxhash.h>
 
-#include <bit>
-
 #include <boost/sort/pdqsort/pdqsort.hpp>
 
 #include "storage/change_set.h"

@@ -1,6 +1,5 @@
 #include "control/audit/auditor.h"
 
-#include "base/codec.h"
 #include "directory/branch.h"
 
 namespace distkv::control {

@@ -1,7 +1,5 @@
 #include "control/failover/standbys.h"
 
-#include <tuple>
-
 #include "directory/region_names.h"
 
 namespace distkv::control {

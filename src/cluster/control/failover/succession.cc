@@ -1,8 +1,5 @@
 #include "control/failover/succession.h"
 
-#include <tuple>
-
-#include "base/fields.h"
 #include "control/directory_copy.h"
 #include "control/failover/standbys.h"
 #include "directory/branch.h"

@@ -2,8 +2,6 @@
 
 #include <iterator>
 
-#include "base/fields.h"
-
 namespace distkv::control {
 
 namespace {

@@ -1,9 +1,5 @@
 #include "control/probes/hearsay.h"
 
-#include <ranges>
-
-#include "base/fields.h"
-
 namespace distkv::control {
 
 namespace {

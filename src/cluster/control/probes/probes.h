@@ -7,8 +7,6 @@
 // *bulletins* of what it has heard. So all can answer who is up, who leads, and what time it is.
 #pragma once
 
-#include <ranges>
-
 #include "control/directory_client.h"
 #include "control/probes/address_gossip.h"
 #include "control/probes/hearsay.h"

@@ -1,7 +1,5 @@
 #include "control/reconcile/growth.h"
 
-#include <ranges>
-
 #include "control/reconcile/cluster_view.h"
 #include "control/reconcile/spans.h"
 #include "directory/contents.h"

@@ -1,7 +1,5 @@
 // The commands about the cluster as a whole, and about the nodes that belong to it.
 
-#include <bit>
-
 #include "directory/apply/commands.h"
 #include "directory/check.h"
 

@@ -1,6 +1,5 @@
 #include "partition/active/peering.h"
 
-#include "base/fields.h"
 #include "commands/active/merge.h"
 #include "consistency/need.h"
 #include "model/hidden.h"

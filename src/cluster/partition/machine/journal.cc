@@ -1,7 +1,5 @@
 #include "partition/machine/journal.h"
 
-#include <tuple>
-
 namespace distkv::partition {
 
 namespace {

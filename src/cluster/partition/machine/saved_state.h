@@ -5,7 +5,6 @@
 //     rows in order, each: bytes name, bytes value
 #pragma once
 
-#include "base/codec.h"
 #include "multiraft/machine.h"
 #include "partition/machine/store.h"
 

@@ -1,7 +1,5 @@
 #include "partition/machine/staged.h"
 
-#include <ranges>
-
 #include "base/overloaded.h"
 #include "partition/machine/journal.h"
 

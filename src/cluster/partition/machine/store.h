@@ -9,8 +9,6 @@
 // applied once more, which changes nothing: a cell that is there already is written as it is.
 #pragma once
 
-#include <tuple>
-
 #include "base/id_map.h"
 #include "commands/workspace.h"
 #include "lua/interpreter.h"

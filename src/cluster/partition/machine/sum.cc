@@ -1,7 +1,5 @@
 #include "partition/machine/sum.h"
 
-#include "base/fields.h"
-
 namespace distkv::partition {
 
 namespace {

@@ -1,7 +1,5 @@
 #include "partition/regions/follower.h"
 
-#include <ranges>
-
 #include "base/overloaded.h"
 
 namespace distkv::partition {

@@ -1,7 +1,5 @@
 #include "partition/replica/cache.h"
 
-#include <bit>
-
 #include "model/scan.h"
 
 namespace distkv::partition {

@@ -1,6 +1,5 @@
 #include "partition/state/entry.h"
 
-#include "base/fields.h"
 #include "base/overloaded.h"
 
 namespace distkv::partition {

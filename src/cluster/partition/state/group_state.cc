@@ -1,7 +1,5 @@
 #include "partition/state/group_state.h"
 
-#include "base/fields.h"
-
 namespace distkv::partition {
 
 Result<void> GroupState::check_next(const GroupState& next) const {

@@ -20,7 +20,6 @@
 //             two slots and the position as varints, or byte 0
 #pragma once
 
-#include "base/codec.h"
 #include "model/key_name.h"
 #include "model/memory_limit.h"
 #include "model/mode.h"

@@ -1,6 +1,5 @@
 #include "partition/state/record.h"
 
-#include "base/fields.h"
 #include "crdt/liveness.h"
 #include "model/hidden.h"
 

@@ -15,7 +15,6 @@
 //     ...     tenures (state/reigns.h), if there are any; from feature level 2 on
 #pragma once
 
-#include "base/codec.h"
 #include "model/version_vector.h"
 #include "multiraft/machine.h"
 #include "partition/active/peering.h"

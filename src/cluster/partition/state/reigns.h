@@ -7,8 +7,6 @@
 //     varint  number of reigns, then of each: varint epoch, stamp inherited, stamp above
 #pragma once
 
-#include "base/codec.h"
-#include "base/fields.h"
 #include "model/origin.h"
 #include "time/hlc.h"
 

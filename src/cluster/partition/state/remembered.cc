@@ -1,9 +1,6 @@
 #include "partition/state/remembered.h"
 
-#include <tuple>
-
 #include "base/crc32c.h"
-#include "base/fields.h"
 #include "time/budget.h"
 
 namespace distkv::partition {

@@ -38,7 +38,6 @@
 
 #include <boost/container/devector.hpp>
 
-#include "base/codec.h"
 #include "model/entry_header.h"
 #include "partition/state/reigns.h"
 

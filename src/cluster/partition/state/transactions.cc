@@ -1,7 +1,5 @@
 #include "partition/state/transactions.h"
 
-#include "base/fields.h"
-
 namespace distkv::partition {
 
 using base::kUnbounded;

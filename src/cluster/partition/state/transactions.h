@@ -13,7 +13,6 @@
 //     forget            the decider removes the decision
 #pragma once
 
-#include "base/codec.h"
 #include "model/entry_header.h"
 #include "model/key_name.h"
 

@@ -1,6 +1,5 @@
 #include "partition/txn/messages.h"
 
-#include "base/fields.h"
 #include "model/request.h"
 #include "storage/change_set.h"
 

@@ -1,6 +1,5 @@
 #include "replication/active/exchange.h"
 
-#include "base/fields.h"
 #include "directory/branch.h"
 #include "directory/contents.h"
 #include "world/deadline.h"

@@ -1,6 +1,5 @@
 #include "commands/active/cells.h"
 
-#include "base/fields.h"
 #include "commands/families.h"
 #include "commands/workspace.h"
 #include "crdt/elements.h"

@@ -1,8 +1,5 @@
 #include "commands/active/conflicts.h"
 
-#include <charconv>
-
-#include "base/fields.h"
 #include "commands/active/merge.h"
 #include "commands/collections/collection.h"
 #include "commands/evaluate.h"

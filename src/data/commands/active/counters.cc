@@ -1,6 +1,5 @@
 #include "commands/active/counters.h"
 
-#include "base/fields.h"
 #include "commands/copies/pieces.h"
 #include "commands/families.h"
 #include "crdt/types/bounded_counter.h"

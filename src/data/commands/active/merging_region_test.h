@@ -1,8 +1,6 @@
 // One branch of an active keyspace, without a partition around it. Its clients use the key "k".
 #pragma once
 
-#include <ranges>
-
 #include <gtest/gtest.h>
 
 #include "commands/active/merge.h"

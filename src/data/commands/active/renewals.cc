@@ -1,6 +1,5 @@
 #include "commands/active/renewals.h"
 
-#include "base/fields.h"
 #include "commands/active/conflicts.h"
 #include "commands/collections/collection.h"
 #include "commands/evaluate.h"

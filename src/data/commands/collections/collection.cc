@@ -1,6 +1,5 @@
 #include "commands/collections/collection.h"
 
-#include <bit>
 #include <cstring>
 
 #include "commands/collections/index.h"

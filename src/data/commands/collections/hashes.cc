@@ -1,5 +1,4 @@
 // The commands on hashes.
-#include <cmath>
 
 #include "commands/collections/collection.h"
 #include "commands/families.h"

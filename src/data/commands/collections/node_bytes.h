@@ -7,7 +7,6 @@
 //     of each entry: bytes sort key; unless in a leaf: varint child, varint sort keys below it
 #pragma once
 
-#include "base/codec.h"
 #include "crdt/field.h"
 
 namespace distkv::commands {

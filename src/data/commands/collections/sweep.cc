@@ -1,6 +1,5 @@
 #include "commands/collections/sweep.h"
 
-#include "base/fields.h"
 #include "commands/collections/collection.h"
 #include "commands/collections/lifetimes.h"
 #include "crdt/elements.h"

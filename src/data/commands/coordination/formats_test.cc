@@ -1,7 +1,6 @@
 // The bytes that hidden keys keep on the disk.
 #include <gtest/gtest.h>
 
-#include "base/digits.h"
 #include "commands/coordination/guard.h"
 #include "commands/coordination/sagas.h"
 #include "commands/dialogue_test.h"

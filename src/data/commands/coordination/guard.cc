@@ -7,7 +7,6 @@
 // model::Reply) or the text of the error.
 #include "commands/coordination/guard.h"
 
-#include "base/fields.h"
 #include "commands/active/conflicts.h"
 #include "commands/coordination/locks.h"
 #include "commands/coordination/records.h"

@@ -3,7 +3,6 @@
 // coordinator would try other replicas until its timeout.
 #pragma once
 
-#include "base/fields.h"
 #include "commands/words.h"
 
 namespace distkv::commands {

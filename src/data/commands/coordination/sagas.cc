@@ -8,7 +8,6 @@
 // Its answer is no RESP, but a flag "has moved" and the Saga; or nothing if there is no such saga.
 #include "commands/coordination/sagas.h"
 
-#include "base/fields.h"
 #include "commands/families.h"
 #include "commands/permit.h"
 #include "commands/workspace.h"

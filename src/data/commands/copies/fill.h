@@ -7,7 +7,6 @@
 // key expires between two steps that build on each other.
 #pragma once
 
-#include "base/fields.h"
 #include "model/op.h"
 
 namespace distkv::commands {

@@ -1,9 +1,5 @@
 #include "commands/copies/pieces.h"
 
-#include <cmath>
-
-#include "base/digits.h"
-#include "base/fields.h"
 #include "commands/active/counters.h"
 #include "commands/active/merge.h"
 #include "commands/collections/index.h"

@@ -1,10 +1,5 @@
 #include "commands/copies/view_part.h"
 
-#include <bit>
-#include <cmath>
-
-#include "base/digits.h"
-#include "base/fields.h"
 #include "commands/collections/collection.h"
 #include "commands/families.h"
 #include "commands/keys/whole_value.h"

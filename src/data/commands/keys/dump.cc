@@ -1,9 +1,5 @@
 #include "commands/keys/dump.h"
 
-#include <bit>
-#include <cmath>
-
-#include "base/codec.h"
 #include "base/crc32c.h"
 #include "commands/words.h"
 #include "crdt/types/hyperloglog.h"

@@ -2,7 +2,6 @@
 // and reads back with the same type and size.
 #include "commands/keys/dump.h"
 
-#include "base/codec.h"
 #include "base/crc32c.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

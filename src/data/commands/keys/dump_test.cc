@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/codec.h"
 #include "base/crc32c.h"
 
 namespace distkv::commands {

@@ -1,5 +1,4 @@
 // SORT and SORT_RO.
-#include <cmath>
 
 #include "commands/families.h"
 #include "commands/keys/whole_value.h"

@@ -1,7 +1,5 @@
 // Unions, intersections and differences of sorted sets. A plain set counts as one whose scores are
 // all 1.
-#include <cmath>
-#include <tuple>
 
 #include "commands/families.h"
 #include "commands/sorted_sets/scores.h"

@@ -1,6 +1,4 @@
 // The GEO commands: sorted sets whose scores are places (geohash.h).
-#include <charconv>
-#include <cmath>
 
 #include "commands/families.h"
 #include "commands/sorted_sets/geohash.h"

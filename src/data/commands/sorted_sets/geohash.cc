@@ -1,6 +1,5 @@
 #include "commands/sorted_sets/geohash.h"
 
-#include <cmath>
 #include <numbers>
 
 namespace distkv::commands {

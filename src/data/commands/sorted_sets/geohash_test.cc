@@ -1,7 +1,5 @@
 #include "commands/sorted_sets/geohash.h"
 
-#include <cmath>
-
 #include <gtest/gtest.h>
 
 #include "base/rng.h"

@@ -1,6 +1,5 @@
 // The commands on ranges of a sorted set. A range of scores or of names is first turned into ranks,
 // with two look-ups in the index. So counts and offsets take logarithmic time.
-#include <cmath>
 #include <cstdlib>
 #include <limits>
 

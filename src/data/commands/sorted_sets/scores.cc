@@ -1,7 +1,6 @@
 #include "commands/sorted_sets/scores.h"
 
 #include <cerrno>
-#include <cmath>
 #include <cstdlib>
 
 #include "commands/keys/whole_value.h"

@@ -1,6 +1,5 @@
 #include "commands/streams/archive.h"
 
-#include "base/digits.h"
 #include "commands/families.h"
 #include "commands/streams/event_stream.h"
 #include "wire/crypto.h"

@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/digits.h"
 #include "commands/copies/pieces.h"
 #include "commands/dialogue_test.h"
 #include "commands/streams/stream.h"

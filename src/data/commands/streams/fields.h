@@ -1,9 +1,6 @@
 // The values that a stream stores. Each is a version byte, then its fields.
 #pragma once
 
-#include <bit>
-
-#include "base/fields.h"
 #include "commands/streams/group.h"
 
 namespace distkv::commands {

@@ -1,6 +1,5 @@
 #include "commands/streams/group.h"
 
-#include "base/codec.h"
 #include "commands/streams/fields.h"
 #include "commands/words.h"
 

@@ -1,6 +1,5 @@
 #include "commands/streams/words.h"
 
-#include "base/digits.h"
 #include "commands/replies.h"
 #include "commands/words.h"
 

@@ -1,8 +1,6 @@
 // The commands on the bits of strings. A write sets the whole string, as SETRANGE does.
 // Bit 0 is the highest bit of the first byte, and bits past the end are 0.
 
-#include <bit>
-
 #include "commands/families.h"
 #include "commands/keys/whole_value.h"
 #include "commands/step.h"

@@ -1,7 +1,5 @@
 // Actions on the text of a string: SET, GET, APPEND, SETRANGE, GETRANGE, STRLEN.
 
-#include <cmath>
-
 #include "commands/step.h"
 #include "commands/words.h"
 #include "crdt/elements.h"

@@ -1,7 +1,5 @@
 #include "admin/api/operation.h"
 
-#include <ranges>
-
 #include "http/caller.h"
 
 namespace distkv::admin {

@@ -1,7 +1,5 @@
 #include "admin/keyspaces/history_text.h"
 
-#include <charconv>
-
 #include "directory/contents.h"
 
 namespace distkv::admin {

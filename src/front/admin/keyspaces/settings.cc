@@ -1,8 +1,5 @@
 #include "admin/keyspaces/settings.h"
 
-#include <bit>
-#include <ranges>
-
 #include "admin/keyspaces/history_text.h"
 #include "admin/routes/routes.h"
 #include "admin/status/region_info.h"

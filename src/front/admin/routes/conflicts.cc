@@ -1,8 +1,6 @@
 // Answers the operations of api/conflicts.h.
 #include "admin/api/conflicts.h"
 
-#include <charconv>
-
 #include "admin/routes/routes.h"
 #include "admin/status/region_info.h"
 #include "commands/active/counters.h"

@@ -1,8 +1,6 @@
 // Answers the operations of api/keyspaces.h.
 #include "admin/api/keyspaces.h"
 
-#include <ranges>
-
 #include "admin/keyspaces/less_protection.h"
 #include "admin/keyspaces/new_keyspace.h"
 #include "admin/keyspaces/plan.h"

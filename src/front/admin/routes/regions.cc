@@ -1,5 +1,4 @@
 // Answers the operations of api/regions.h, except the health checks.
-#include <ranges>
 
 #include "admin/routes/routes.h"
 #include "admin/status/region_info.h"

@@ -1,10 +1,7 @@
 #include "admin/secrets/trust.h"
 
-#include <ranges>
-
 #include "access/tokens.h"
 #include "access/users.h"
-#include "base/digits.h"
 #include "wire/crypto.h"
 
 namespace distkv::admin {

@@ -1,7 +1,5 @@
 #include "admin/status/failover_plan.h"
 
-#include <tuple>
-
 #include "control/directory_copy.h"
 #include "control/failover/standbys.h"
 

@@ -1,7 +1,5 @@
 #include "admin/status/held_keys.h"
 
-#include <ranges>
-
 #include "wire/base64.h"
 #include "wire/json.h"
 

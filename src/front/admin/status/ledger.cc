@@ -1,8 +1,6 @@
 #include "admin/status/ledger.h"
 
 #include <numeric>
-#include <ranges>
-#include <tuple>
 
 #include "directory/pins.h"
 

@@ -1,8 +1,5 @@
 #include "admin/status/region_info.h"
 
-#include <cmath>
-#include <ranges>
-
 #include "admin/status/safety.h"
 #include "directory/region_names.h"
 

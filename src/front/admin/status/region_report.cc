@@ -1,6 +1,5 @@
 #include "admin/status/region_report.h"
 
-#include "base/fields.h"
 #include "directory/contents.h"
 
 namespace distkv::admin {

@@ -1,7 +1,6 @@
 #include "admin/status/region_watch.h"
 
 #include <numeric>
-#include <ranges>
 
 #include "directory/next_change.h"
 #include "directory/pins.h"

@@ -1,6 +1,5 @@
 #include "service/copies.h"
 
-#include "base/fields.h"
 #include "http/caller.h"
 #include "http/context.h"
 #include "http/problem.h"

@@ -1,5 +1,3 @@
-#include <ranges>
-
 #include "http/problem.h"
 #include "http/routes/routes.h"
 #include "wire/json.h"

@@ -1,7 +1,5 @@
 #include "migrate/rdb/input.h"
 
-#include <bit>
-
 namespace distkv::migrate {
 namespace {
 

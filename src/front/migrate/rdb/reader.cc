@@ -3,10 +3,6 @@
 
 #include "migrate/rdb/reader.h"
 
-#include <bit>
-#include <cmath>
-
-#include "base/digits.h"
 #include "commands/words.h"
 #include "crdt/elements.h"
 #include "crdt/position.h"

@@ -1,8 +1,5 @@
 // ACL and its subcommands. Users belong to the whole cluster; the log belongs to this node.
 
-#include <ranges>
-
-#include "base/digits.h"
 #include "commands/gate.h"
 #include "resp/handlers/handlers.h"
 #include "resp/rights.h"

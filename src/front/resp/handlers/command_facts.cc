@@ -1,7 +1,5 @@
 // COMMAND: what clients are told about the commands.
 
-#include <ranges>
-
 #include "resp/command_table.h"
 #include "resp/handlers/handlers.h"
 

@@ -1,9 +1,6 @@
 // INFO. A figure that is not known is left out. The size of the keys and what was evicted are those
 // of the selected keyspace in the whole cluster; the rest is about this node.
 
-#include <bit>
-
-#include "base/digits.h"
 #include "resp/answer.h"
 #include "resp/command_table.h"
 #include "resp/handlers/handlers.h"

@@ -1,7 +1,6 @@
 // SAGA RUN, SHOW, STATUS and ABANDON. This node checks the steps and finds their scripts, so
 // that any node can run them later.
 
-#include "base/codec.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
 #include "resp/rights.h"

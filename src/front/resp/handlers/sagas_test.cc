@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/digits.h"
 #include "resp/conversation_test.h"
 #include "sim/one_node.h"
 

@@ -2,9 +2,6 @@
 
 #include "commands/scripts.h"
 
-#include <bit>
-
-#include "base/codec.h"
 #include "base/crc32c.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"

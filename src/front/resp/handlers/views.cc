@@ -1,7 +1,6 @@
 // INDEX name min max [COUNT n] [CURSOR cursor], and VIEW WAIT name.
 #include "service/views.h"
 
-#include "base/digits.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
 

@@ -6,7 +6,6 @@
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 
-#include "base/digits.h"
 #include "os/tls/openssl.h"
 
 namespace distkv::os {

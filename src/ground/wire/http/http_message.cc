@@ -2,8 +2,6 @@
 
 #include <cstring>
 
-#include "base/digits.h"
-
 namespace distkv::wire {
 namespace {
 

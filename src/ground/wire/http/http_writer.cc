@@ -1,7 +1,5 @@
 #include "wire/http/http_writer.h"
 
-#include <charconv>
-
 namespace distkv::wire {
 namespace {
 

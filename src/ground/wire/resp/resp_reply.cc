@@ -1,8 +1,5 @@
 #include "wire/resp/resp_reply.h"
 
-#include <charconv>
-
-#include "base/digits.h"
 #include "wire/resp.h"
 
 namespace distkv::wire {

@@ -2,7 +2,6 @@
 
 #include <cstring>
 
-#include "base/digits.h"
 #include "wire/resp.h"
 
 namespace distkv::wire {

@@ -1,8 +1,5 @@
 #include "wire/resp/resp_writer.h"
 
-#include <charconv>
-#include <cmath>
-
 namespace distkv::wire {
 namespace {
 

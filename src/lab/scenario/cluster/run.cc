@@ -1,8 +1,5 @@
 #include "scenario/cluster/run.h"
 
-#include <bit>
-#include <ranges>
-
 #include "node/settings/settings.h"
 #include "raft_lab/status.h"
 #include "scenario/simulated_node.h"

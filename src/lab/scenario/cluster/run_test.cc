@@ -1,8 +1,6 @@
 // Whole nodes with clients who speak RESP, in calm and in swarm weather.
 #include "scenario/cluster/run.h"
 
-#include <ranges>
-
 #include <gtest/gtest.h>
 
 #include "base/seeds_test.h"

@@ -1,5 +1,4 @@
 // Clusters of more than 28 nodes, where not all watch each other (decision 74).
-#include <bit>
 #include <iostream>
 
 #include <gtest/gtest.h>

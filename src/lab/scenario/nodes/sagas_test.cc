@@ -1,5 +1,4 @@
 // Sagas on three nodes. Keys a, b and c are in three partitions.
-#include <ranges>
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,6 @@
 // Clients that talk to three nodes. Keys a, b, c and d are in four partitions.
 #pragma once
 
-#include <ranges>
-
 #include <gtest/gtest.h>
 
 #include "scenario/nodes/three_nodes_test.h"

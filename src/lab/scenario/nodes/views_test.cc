@@ -1,7 +1,6 @@
 // What views and indexes show (decision 48), story by story.
 #include <gtest/gtest.h>
 
-#include "base/digits.h"
 #include "commands/copies/view_part.h"
 #include "commands/streams/archive.h"
 #include "scenario/nodes/talk_test.h"

@@ -1,6 +1,5 @@
 #include "scenario/raft/register_machine.h"
 
-#include "base/codec.h"
 #include "base/crc32c.h"
 
 namespace distkv::scenario {

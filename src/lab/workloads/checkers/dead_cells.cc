@@ -1,6 +1,5 @@
 // Reads every replica of the active keyspace at the end, long after the last write. It must be
 // *clean*: no dead cell, no expired key, no debris and no backlog is left.
-#include <ranges>
 
 #include "crdt/liveness.h"
 #include "crdt/merge.h"

@@ -1,6 +1,5 @@
 // Checks that a destroyed replica never returns, and that in the end the cluster is as the
 // directory wants it: every group has its replicas and one leader, and every branch has caught up.
-#include <ranges>
 
 #include "directory/branch.h"
 #include "directory/global.h"

@@ -4,7 +4,6 @@
 //
 // Where homes fail, others keep a tally that only they increment, and wait through failovers. A
 // tally may go back only after its session has heard LOST.
-#include <charconv>
 
 #include "history/levels.h"
 #include "workloads/support/replayed.h"

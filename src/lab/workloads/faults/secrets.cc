@@ -6,8 +6,6 @@
 // the end the last replacement must be done, and only its signers may hold the authority's key.
 #include "admin/api/secrets.h"
 
-#include <ranges>
-
 #include "access/tokens.h"
 #include "node/secrets/keyring.h"
 #include "workloads/workload.h"

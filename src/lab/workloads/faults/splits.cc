@@ -5,8 +5,6 @@
 // in checkers/audit.cc compares those counts with the rows.
 #include "directory/splits.h"
 
-#include <bit>
-
 #include "control/reconcile/growth.h"
 #include "workloads/workload.h"
 

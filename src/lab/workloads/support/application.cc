@@ -1,7 +1,5 @@
 #include "workloads/support/application.h"
 
-#include <ranges>
-
 namespace distkv::workloads {
 
 namespace {

@@ -1,7 +1,5 @@
 #include "workloads/support/depositing.h"
 
-#include <ranges>
-
 #include "admin/keyspaces/new_keyspace.h"
 
 namespace distkv::workloads {

@@ -1,7 +1,5 @@
 #include "workloads/support/kv_users.h"
 
-#include <charconv>
-
 namespace distkv::workloads {
 
 using history::Op;

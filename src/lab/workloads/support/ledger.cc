@@ -1,7 +1,5 @@
 #include "workloads/support/ledger.h"
 
-#include <ranges>
-
 #include "model/slot.h"
 #include "node/assembly.h"
 

@@ -1,7 +1,5 @@
 #include "workloads/support/transactions.h"
 
-#include <charconv>
-
 #include "model/slot.h"
 
 namespace distkv::workloads {

@@ -1,9 +1,5 @@
 #include "workloads/support/type_model.h"
 
-#include <bit>
-#include <ranges>
-#include <tuple>
-
 namespace distkv::workloads {
 
 using wire::RespValue;

@@ -1,7 +1,5 @@
 #include "crdt/types/bounded_counter.h"
 
-#include "base/fields.h"
-
 namespace distkv::crdt {
 
 using model::Origin;

@@ -1,10 +1,7 @@
 #include "crdt/types/hyperloglog.h"
 
-#include <bit>
-#include <cmath>
 #include <limits>
 
-#include "base/codec.h"
 #include "crdt/elements.h"
 
 namespace distkv::crdt {

@@ -1,8 +1,6 @@
 #include "crdt/types/siblings.h"
 
-#include "base/codec.h"
 #include "base/crc32c.h"
-#include "base/fields.h"
 #include "crdt/elements.h"
 
 namespace distkv::crdt {
