@@ -159,7 +159,7 @@ private:
     void log_replicas_without_leader() const {
         for (const auto& [address, running] : bed_.reactors) {
             for (const GroupId group : running->host.groups()) {
-                raft::Status status = running->host.find(group)->core.status();
+                raft_lab::Status status = raft_lab::status_of(running->host.find(group)->core);
                 status.terms.clear();
                 if (status.leader == raft::kNobody) {
                     running->world.log().info(
