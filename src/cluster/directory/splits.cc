@@ -317,6 +317,9 @@ Result<Answer> run(Editor& state, const Split& command) {
     }
     Keyspace& keyspace = state.at(home.keyspace);
     ++keyspace.partitions;
+    if (keyspace.differing.contains(home.slots.from)) {  // The difference may lie in either half.
+        keyspace.differing.insert(upper.from);
+    }
     CHECK(state.branch_of(home.keyspace, home.slots.from) == command.group);
     CHECK(state.branch_of(home.keyspace, upper.from) == new_home, "each slot has one home");
     CHECK(state.branches_in(home.keyspace).size() == keyspace.partitions);

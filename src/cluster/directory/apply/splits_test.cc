@@ -71,6 +71,14 @@ TEST(Twins, CountForNothingUntilTheyBecomeTheUpperHalf) {
     EXPECT_EQ(State::decode(state.encode()).value().contents(), state.contents());
 }
 
+TEST(Twins, InheritTheAlarmThatRegionsDiffer) {
+    Growing growing;
+    done_once(growing.state, NoteComparison{kGrowing, {0}, true});
+    done(growing.state, growing.begin(kWholeHome));
+    done_once(growing.state, NoteComparison{kGrowing, {0}, false});
+    EXPECT_EQ(growing.state.find(kGrowing)->differing, std::set{SlotId{8192}});
+}
+
 // Otherwise a late Split would give slots away that the home has written to since.
 TEST(Twins, EndWithTheirEpochTheirPolicyAndTheirNodes) {
     const Keyspace keyspace = *Growing().state.find(kGrowing);
