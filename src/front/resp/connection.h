@@ -245,9 +245,10 @@ struct Connection {
     }
 
     // The memory held for EXEC or COMMIT. It counts towards the user's limit on requests in flight.
+    // A transaction over HTTP outlasts the connection of one request, and counts its own snapshot.
     [[nodiscard]] std::size_t queued_bytes() const {
         return (transaction ? transaction->memory : 0) + (watched.empty() ? 0 : watched_bytes) +
-               (open && open->snapshot ? open->snapshot->bytes() : 0);
+               (outer == nullptr && open && open->snapshot ? open->snapshot->bytes() : 0);
     }
 
     // Marks the open transaction, of MULTI or of BEGIN, so that it cannot commit.

@@ -369,13 +369,10 @@ Task<Result<void>> run_in_snapshot(Turn& turn, OpenSnapshot& open) {
     if (!plan.ops.empty()) {
         reply = CO_TRY(co_await open.snapshot->run(std::move(plan.ops), budget));
     }
-    // Over HTTP the transaction outlasts this connection, and counts its snapshot itself.
-    if (service::Login& login = turn.client.login; turn.client.outer == nullptr) {
-        if (Result<void> held = login.hold(std::max(login.held(), turn.client.queued_bytes()));
-            !held) {
-            open.snapshot.reset();
-            co_return held;
-        }
+    service::Login& login = turn.client.login;
+    if (Result<void> held = login.hold(std::max(login.held(), turn.client.queued_bytes())); !held) {
+        open.snapshot.reset();
+        co_return held;
     }
     // The command may have waited through a failover, and the new home may lack what the snapshot
     // has already shown.
