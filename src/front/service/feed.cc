@@ -108,7 +108,9 @@ Task<Result<void>> Feed::open(ByteView from) {
     mode_ = journal.mode;
     cursor_ = {.cluster = cluster_.id(), .keyspace = journal.keyspace, .has_journal = false};
     static_cast<void>(list_sources());
-    CHECK(!sources_.empty());
+    if (sources_.empty()) {
+        co_return fail(Errc::kNotFound, "the keyspace has been dropped");
+    }
     // A new cursor has seen nothing that is lost.
     cursor_.checked = CO_TRY(unchecked_loss()).revision;
     cursor_.has_journal = true;

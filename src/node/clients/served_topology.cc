@@ -33,6 +33,10 @@ std::uint64_t copies_in(const directory::Branch& branch) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(1, (voters / 2) + 1 - leaving));
 }
 
+bool is_live(const directory::Keyspace* keyspace) {
+    return keyspace != nullptr && keyspace->state == directory::KeyspaceState::kLive;
+}
+
 }  // namespace
 
 Result<service::Keyspace> ServedTopology::find_keyspace(ByteView name) {
@@ -108,10 +112,15 @@ std::string ServedTopology::home_of(KeyspaceId chosen, ByteView key) {
     return state.cluster().regions.at(region).name;
 }
 
+// A keyspace that is being dropped loses its partitions one by one. Callers rely on a list that
+// covers every slot or is empty, so such a keyspace has none from the start.
 std::vector<model::SlotRange> ServedTopology::partitions(KeyspaceId chosen) {
     const auto keyspace = parts_.databases.known(chosen);
     if (!keyspace) {
         return {{.from = {0}, .until = {model::kSlots}}};
+    }
+    if (!is_live(parts_.state().find(*keyspace))) {
+        return {};
     }
     std::vector<model::SlotRange> slots;
     for (const GroupId group : parts_.state().branches_in(*keyspace)) {
@@ -138,7 +147,7 @@ Result<service::Journal> ServedTopology::journal_of(KeyspaceId chosen) {
         !parts_.directory.copy().was_current_since(MonoTime::min())) {
         return fail(Errc::kRetry, "this node has just started, and may not know all settings");
     }
-    if (keyspace == nullptr) {
+    if (!is_live(keyspace)) {
         return fail(Errc::kNotFound, "the keyspace does not exist, so it has no journal");
     }
     service::Journal journal{id, keyspace->name, parts_.state().revision(),
