@@ -127,8 +127,13 @@ Result<Commands> set_paused(const Parts& parts, const RegionScope& request) {
     Commands commands;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         const auto place = std::ranges::find(keyspace.regions, region);
-        if (keyspace.state == directory::KeyspaceState::kLive && keyspace.rules().has_home &&
-            place != keyspace.regions.end() && place != keyspace.regions.begin()) {
+        const bool is_replicated_there = keyspace.rules().has_home &&
+                                         place != keyspace.regions.end() &&
+                                         place != keyspace.regions.begin();
+        // An active keyspace is paused only by name, since that sends its clients elsewhere. But a
+        // region that is resumed must not stay paused in any keyspace.
+        if (keyspace.state == directory::KeyspaceState::kLive &&
+            (is_replicated_there || (!kPaused && std::ranges::contains(keyspace.paused, region)))) {
             commands.emplace_back(directory::PauseRegion{id, region, kPaused});
         }
     }

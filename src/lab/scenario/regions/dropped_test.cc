@@ -2,9 +2,51 @@
 #include <gtest/gtest.h>
 
 #include "scenario/regions/active_story_test.h"
+#include "scenario/regions/globe_test.h"
+#include "scenario/swarm_test.h"
 
 namespace distkv::scenario::test {
 namespace {
+
+// The dead region cannot destroy its copy, so the keyspace stays in the directory without a home.
+TEST(Dropped, AKeyspaceThatWaitsForADeadRegionHasNoFeed) {
+    Globe globe(1);
+    globe.tell(1, [&globe](Globetrotter& here) -> Task<void> {
+        EXPECT_EQ(co_await here.create(R"("name":"shop","journal":"1h")"), "OK");
+        EXPECT_EQ(co_await here.call("POST", "/v1/views",
+                                     R"({"name":"ages","from":"shop","field":"age"})"),
+                  "OK");
+        EXPECT_EQ(co_await here.say("SELECT shop"), "OK");
+        co_await here.node.world.sleep_for(5s);
+        globe.planet().node(kTokyo).kill();
+        EXPECT_EQ(co_await here.call("DELETE", "/v1/keyspaces/shop", ""), "OK");
+        for (int second = 0; second < 15; ++second) {
+            co_await here.node.world.sleep_for(1s);
+            EXPECT_SAYS(co_await here.say("FEED FROM now"), "does not exist");
+        }
+        EXPECT_TRUE(std::ranges::any_of(here.state().contents().keyspaces, [](const auto& at) {
+            return at.second.state == directory::KeyspaceState::kDropping;
+        }));
+        EXPECT_EQ(co_await here.at(2, "SET a 1"), "OK");
+    });
+    globe.play();
+}
+
+TEST(Dropped, ARegionThatIsResumedIsPausedInNoActiveKeyspace) {
+    Globe globe(1);
+    globe.tell(1, [](Globetrotter& here) -> Task<void> {
+        EXPECT_EQ(co_await here.create(R"("name":"carts","mode":"active")"), "OK");
+        co_await here.node.world.sleep_for(5s);
+        const auto paused = [&] {
+            return here.state().find(*here.state().keyspace_named("carts"))->paused.size();
+        };
+        EXPECT_EQ(co_await here.call("POST", "/v1/regions/eu-west/pause?keyspace=carts", ""), "OK");
+        EXPECT_EQ(paused(), 1U);
+        EXPECT_EQ(co_await here.call("POST", "/v1/regions/eu-west/resume", ""), "OK");
+        EXPECT_EQ(paused(), 0U);
+    });
+    globe.play();
+}
 
 TEST(Dropped, ASessionHearsOnceOfWhatItMayHaveLost) {
     tell_active(R"(
