@@ -180,10 +180,11 @@ Result<void> FileKeyring::put_in_force() {
     return {};
 }
 
-void FileKeyring::set_exceptions(std::set<std::string> revoked, std::set<std::string> members) {
-    if (has_news_.exchange(false) || revoked != exceptions_.revoked ||
-        members != exceptions_.members) {
-        exceptions_ = {std::move(revoked), std::move(members)};
+void FileKeyring::set_exceptions(std::set<std::string> revoked, std::set<std::string> members,
+                                 std::set<std::string> authorities) {
+    os::TlsExceptions next{std::move(revoked), std::move(members), std::move(authorities)};
+    if (has_news_.exchange(false) || next != exceptions_) {
+        exceptions_ = std::move(next);
         node_->set_tls_exceptions(exceptions_);
     }
 }

@@ -47,7 +47,8 @@ public:
     [[nodiscard]] Result<Certificate> describe(const std::string& text) const override;
     Result<Facts> facts() override;
     [[nodiscard]] std::uint64_t reloads() const override { return reloads_; }
-    void set_exceptions(std::set<std::string> revoked, std::set<std::string> members) override;
+    void set_exceptions(std::set<std::string> revoked, std::set<std::string> members,
+                        std::set<std::string> authorities) override;
     bool take_revocation() override { return node_->take_revocation(); }
     Result<void> trust(const std::vector<admin::Authority>& authorities) override;
     Result<node::CertificateRequest> request(bool with_new_key) override;

@@ -143,9 +143,17 @@ void SecretsKeeper::apply_exceptions(const SecretsState& state) {
             members.insert({its.key, its.next_key});
         }
     }
+    // A node that was away may hear that an authority is revoked before its files have the next one.
+    // It would then refuse every member that gets a new key, and could not catch up through them.
+    // So until it has reported the present step, it also trusts the authorities of these settings.
+    std::set<std::string> authorities;
+    if (const auto own = state.reports.find(parts_.world.node());
+        own == state.reports.end() || own->second.progress != state.trust.progress()) {
+        authorities.insert_range(state.trust.authorities | std::views::transform(&Authority::key));
+    }
     if (admission_.keyring != nullptr) {
         admission_.keyring->set_exceptions({std::from_range, std::views::keys(state.revoked)},
-                                           std::move(members));
+                                           std::move(members), std::move(authorities));
     }
 }
 

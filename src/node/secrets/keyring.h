@@ -48,7 +48,8 @@ public:
 
     // Open connections are judged again if these, or the files, have changed since the last call.
     // See os::TlsExceptions, and os::TlsContext::take_revocation().
-    virtual void set_exceptions(std::set<std::string> revoked, std::set<std::string> members) = 0;
+    virtual void set_exceptions(std::set<std::string> revoked, std::set<std::string> members,
+                                std::set<std::string> authorities) = 0;
     virtual bool take_revocation() = 0;
 
     // The remaining functions are for nodes whose certificate does not come from the operator.

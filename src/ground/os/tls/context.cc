@@ -24,22 +24,34 @@ int verify_kind(int is_valid, X509_STORE_CTX* check) {
     return is_valid;
 }
 
-// Trusts only that certificate of the other side's chain which has the fingerprint.
-int verify_by_fingerprint(X509_STORE_CTX* check, void* fingerprint) {
+// Trusts only those certificates of the other side's chain that `is_trusted` picks. Returns nullopt,
+// and verifies nothing, if it picks none.
+std::optional<int> verify_by_shown(X509_STORE_CTX* check, const auto& is_trusted) {
     STACK_OF(X509)* const shown = ::X509_STORE_CTX_get0_untrusted(check);
     STACK_OF(X509)* const trusted = sk_X509_new_null();
     for (int i = 0; i < sk_X509_num(shown); ++i) {
-        if (fingerprint_of(sk_X509_value(shown, i)) == static_cast<const char*>(fingerprint)) {
+        if (is_trusted(sk_X509_value(shown, i))) {
             sk_X509_push(trusted, sk_X509_value(shown, i));
         }
     }
-    ::X509_STORE_CTX_set0_trusted_stack(check, trusted);
-    // An authority that has replaced another is shown with that one's signature, not with its own.
-    ::X509_STORE_CTX_set_flags(check, X509_V_FLAG_PARTIAL_CHAIN);
-    const int is_valid = ::X509_verify_cert(check);
-    ::X509_STORE_CTX_set0_trusted_stack(check, nullptr);
+    std::optional<int> is_valid;
+    if (sk_X509_num(trusted) > 0) {
+        ::X509_STORE_CTX_set0_trusted_stack(check, trusted);
+        // An authority that has replaced another is shown with that one's signature, not its own.
+        ::X509_STORE_CTX_set_flags(check, X509_V_FLAG_PARTIAL_CHAIN);
+        is_valid = ::X509_verify_cert(check);
+        ::X509_STORE_CTX_set0_trusted_stack(check, nullptr);
+    }
     sk_X509_free(trusted);
     return is_valid;
+}
+
+// A context with a fingerprint has no other authority, so the ordinary check only says why not.
+int verify_by_fingerprint(X509_STORE_CTX* check, void* fingerprint) {
+    const auto is_valid = verify_by_shown(check, [fingerprint](X509* one) {
+        return fingerprint_of(one) == static_cast<const char*>(fingerprint);
+    });
+    return is_valid ? *is_valid : ::X509_verify_cert(check);
 }
 
 // Treats the caller as a peer, if it asks for that. See kServerNameOfNodes.
@@ -70,7 +82,13 @@ int verify_with_exceptions(X509_STORE_CTX* check, void* context) {
     if (is_in(state.exceptions.members, key) && is_of_node(certificate)) {
         return 1;
     }
-    if (::X509_verify_cert(check) != 1) {
+    // A forged certificate with an authority's key gains nothing: that key must still have signed
+    // the rest of the chain. The other side's own certificate never counts as an authority.
+    const auto is_valid = verify_by_shown(check, [&](X509* one) {
+        return is_of_node(certificate) && key_of(one) != key &&
+               is_in(state.exceptions.authorities, key_of(one));
+    });
+    if ((is_valid ? *is_valid : ::X509_verify_cert(check)) != 1) {
         return 0;
     }
     // A file may still name an authority that has been replaced. The error is not "revoked",

@@ -24,10 +24,14 @@ struct TlsOptions {
     std::string fingerprint = {};
 };
 
-// Exceptions to what the authorities say. Both hold keys, as CertificateFacts::key names them.
+// Exceptions to what the authorities say. All hold keys, as CertificateFacts::key names them.
 struct TlsExceptions {
     std::set<std::string> revoked = {};  // Refused, even if a trusted authority signed them.
     std::set<std::string> members = {};  // Accepted as peers, even if none did.
+    // Trusted beside those of the files, for peers that show such an authority in their chain.
+    std::set<std::string> authorities = {};
+
+    bool operator==(const TlsExceptions&) const = default;
 };
 
 class TlsContext {

@@ -89,6 +89,36 @@ TEST_F(Tls, AnotherAuthorityIsRefusedByBothSides) {
     EXPECT_TRUE(ours.contains("the peer's certificate is refused: "));
 }
 
+// Node 2 was away while `authority_` was replaced, and its files still name only that one.
+TEST_F(Tls, AnAuthorityAmongTheExceptionsVouchesOnlyForWhatItHasSigned) {
+    const auto key_in = [](const Credentials& one) {
+        return describe_certificate(one.certificate).value().key;
+    };
+    const auto talk_as = [&](const Credentials& signer, const Main& talk) {
+        Credentials own = make_certificate(signer, {"node-1", 1}).value();
+        own.certificate += other_authority_.certificate + signer.certificate;
+        write("shown", own);
+        write("own-ca", {authority_.certificate + signer.certificate, ""});
+        NodeOptions caller = quiet_options(1);
+        caller.tls = files("shown", "own-ca");
+        const auto one = make_node(caller);
+        const auto two = make_node(options(2, "node-2"));
+        two->set_tls_exceptions(
+            {.revoked = {key_in(authority_)}, .authorities = {key_in(other_authority_)}});
+        introduce(*one, 1, *two, 2);
+        two->start(echo_until_stopped);
+        one->start(talk);
+        one->join();
+    };
+    talk_as(other_authority_, [](World& world) -> Task<void> {
+        EXPECT_TRUE(world.network().send(address(2), "x"));
+        EXPECT_EQ((co_await world.network().receive()).payload, "x");
+    });
+    for (const Credentials& signer : {authority_, make_authority({"ca", 1})}) {
+        talk_as(signer, [](World& world) { return expect_no_connection(world, address(2)); });
+    }
+}
+
 TEST_F(Tls, ACertificateOfAnotherNodeIsRefused) {
     Lines lines;
     expect_refused(options(1, "node-9"), options(2, "node-2", &lines));

@@ -38,7 +38,9 @@ struct ModelKeyring final : node::Keyring {
     }
     [[nodiscard]] std::uint64_t reloads() const override { return 0; }
     bool take_revocation() override { return false; }
-    void set_exceptions(std::set<std::string> refused, std::set<std::string> accepted) override {
+    void set_exceptions(std::set<std::string> refused, std::set<std::string> accepted,
+                        std::set<std::string> heard_of) override {
+        authorities = std::move(heard_of);
         revoked = std::move(refused);
         members = std::move(accepted);
         known = read_known();
@@ -89,7 +91,9 @@ struct ModelKeyring final : node::Keyring {
     [[nodiscard]] bool accepts(const ModelKeyring& other) const {
         const auto is_trusted = [this](auto name) {
             const std::string authority = std::string(std::string_view(name)) + ">";
-            return !name.empty() && trusted.contains(authority) && !revoked.contains(authority);
+            return !name.empty() &&
+                   (trusted.contains(authority) || authorities.contains(authority)) &&
+                   !revoked.contains(authority);
         };
         return !revoked.contains(other.key) &&
                (members.contains(other.key) ||
@@ -107,6 +111,7 @@ struct ModelKeyring final : node::Keyring {
     std::uint64_t drawn = 0;
     std::set<std::string> revoked;
     std::set<std::string> members;
+    std::set<std::string> authorities;
     std::set<NodeId> known;  // Those that had reported a key when `members` was set.
     // It has made an authority for which the one before does not vouch, because its key was lost.
     bool has_left_a_gap = false;
