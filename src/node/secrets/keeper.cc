@@ -143,7 +143,7 @@ void SecretsKeeper::apply_exceptions(const SecretsState& state) {
             members.insert({its.key, its.next_key});
         }
     }
-    // A node that was away may hear that an authority is revoked before its files have the next one.
+    // A node that was away may hear that an authority is revoked before its files have the next.
     // It would then refuse every member that gets a new key, and could not catch up through them.
     // So until it has reported the present step, it also trusts the authorities of these settings.
     std::set<std::string> authorities;

@@ -24,8 +24,8 @@ int verify_kind(int is_valid, X509_STORE_CTX* check) {
     return is_valid;
 }
 
-// Trusts only those certificates of the other side's chain that `is_trusted` picks. Returns nullopt,
-// and verifies nothing, if it picks none.
+// Trusts only those certificates of the other side's chain that `is_trusted` picks. Returns
+// nullopt, and verifies nothing, if it picks none.
 std::optional<int> verify_by_shown(X509_STORE_CTX* check, const auto& is_trusted) {
     STACK_OF(X509)* const shown = ::X509_STORE_CTX_get0_untrusted(check);
     STACK_OF(X509)* const trusted = sk_X509_new_null();
