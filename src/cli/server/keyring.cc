@@ -163,7 +163,7 @@ Result<void> FileKeyring::sign_own() {
 }
 
 Result<void> FileKeyring::reload() {
-    const Result<void> renewed = settings_.makes_its_certificate() ? sign_own() : Result<void>();
+    Result<void> renewed = settings_.makes_its_certificate() ? sign_own() : Result<void>();
     if (node_ != nullptr) {
         TRY(node_->reload_certificates());
     }
@@ -292,7 +292,8 @@ Result<std::string> FileKeyring::authority_key(const admin::Authority& authority
 
 Result<std::string> FileKeyring::sign(const admin::Authority& authority,
                                       const node::CertificateRequest& request) {
-    const os::Credentials held{authority.certificate, TRY(authority_key(authority))};
+    const std::string key = TRY(authority_key(authority));
+    const os::Credentials held{authority.certificate, key};
     os::CertificateWish wish = wish_of_node(settings_, request.node);
     wish.hosts = request.hosts;
     return TRY(os::certify(held, wish, request.public_key)) + authority.chain;

@@ -87,8 +87,9 @@ Task<void> SecretsKeeper::run() {
         apply_exceptions(SecretsState(parts_.service.users().known().settings));
         restore.former();
     };
+    const auto pause = [this] { return is_replacing_ ? 250ms : 1000ms; };
     std::optional<decltype(inputs())> settled;
-    for (std::string told;; co_await world.sleep_aligned(is_replacing_ ? 250ms : 1000ms)) {
+    for (std::string told;; co_await world.sleep_aligned(pause())) {
         // A peer has refused this node's certificate as revoked. That proves a removal only if the
         // directory does not answer either: the peer may belong to a cluster that was recovered
         // without this node, while the node's own cluster is still alive.

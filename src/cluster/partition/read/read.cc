@@ -1,10 +1,12 @@
 // Reads. They look at the state applied here, once that is recent enough.
 
 #include "commands/evaluate.h"
+#include "model/slot.h"
 #include "partition/read/reads.h"
 #include "partition/replica/evaluation.h"
 #include "partition/replica/route.h"
 #include "world/deadline.h"
+
 namespace distkv::partition {
 
 using model::Reply;
