@@ -174,7 +174,8 @@ def start_neighbours(stack, folder):
         node.wait_until_ready()
         nodes.append(node)
         token = token or json.loads(run(
-            "curl", "-s", "-d", '{"seconds":600}', f"127.0.0.1:{node.http}/v1/cluster/tokens"))["token"]
+            "curl", "-s", "-d", '{"seconds":600,"uses":2}',
+            f"127.0.0.1:{node.http}/v1/cluster/tokens"))["token"]
     return nodes, token
 
 
