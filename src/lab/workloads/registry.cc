@@ -100,7 +100,8 @@ bool heals(const ClusterRun& run) {
     X(comparisons, run.is_mixed&& run.branches)                                  \
     X(repeats, run.is_mixed&& run.active)                                        \
     X(merged_index, run.is_mixed&& has_merged_journal(run))                      \
-    X(releases, run.is_mixed&& run.active)
+    X(releases, run.is_mixed&& run.active)                                       \
+    X(drops, run.is_mixed&& base::Rng(run.seed).fork("drops").below(4) == 0)
 
 #define X(name, takes_part) std::unique_ptr<Workload> make_##name(Testbed& bed);
 DISTKV_WORKLOAD_LIST(X)

@@ -39,7 +39,7 @@ private:
         const std::string its = prefix();
         const auto gap = rng.below(2) == 0 ? 1ms : 500ms;
         co_await pause(running.world, gap);
-        if (auto command = plan(running, name, rng.below(run_.regions.size()))) {
+        if (auto command = plan_keyspace(bed_, running, name, rng.below(run_.regions.size()))) {
             command->policy.parent = id;
             command->policy.prefix = its;
             created_ += co_await submit(running, *std::move(command), 3s) ? 1 : 0;

@@ -14,6 +14,19 @@ Outcome outcome_of_deposit(const Result<wire::RespValue>& reply) {
 
 }  // namespace
 
+Result<directory::CreateKeyspace> plan_keyspace(const Testbed& bed, node::Running& running,
+                                                std::string name, std::size_t home) {
+    const directory::State& state = running.directory.state();
+    admin::NewKeyspace wanted{
+        .name = std::move(name), .partitions = 2, .replication = bed.layout.replicas};
+    const auto& regions = bed.run.regions;
+    for (std::size_t i = 0; i < regions.size(); ++i) {
+        wanted.regions.push_back(
+            state.region_named(regions[(home + i) % regions.size()]).value_or(model::RegionId{}));
+    }
+    return admin::planned(std::move(wanted), running.clock, state, running.probes);
+}
+
 void Depositing::start_on_server(world::Scope& tasks, node::Running& running) {
     tasks.spawn("tend", tend(running));
 }
@@ -21,18 +34,6 @@ void Depositing::start_on_server(world::Scope& tasks, node::Running& running) {
 void Depositing::start_on_client(world::Scope& tasks, World& world) {
     tasks.spawn("deposit", deposit(world));
     tasks.spawn("read_back", read_back(world));
-}
-
-Result<directory::CreateKeyspace> Depositing::plan(node::Running& running, std::string name,
-                                                   std::size_t home) const {
-    const directory::State& state = running.directory.state();
-    admin::NewKeyspace wanted{
-        .name = std::move(name), .partitions = 2, .replication = bed_.layout.replicas};
-    for (std::size_t i = 0; i < run_.regions.size(); ++i) {
-        wanted.regions.push_back(state.region_named(run_.regions[(home + i) % run_.regions.size()])
-                                     .value_or(model::RegionId{}));
-    }
-    return admin::planned(std::move(wanted), running.clock, state, running.probes);
 }
 
 Task<void> Depositing::tend(node::Running& running) {
@@ -45,7 +46,8 @@ Task<void> Depositing::tend(node::Running& running) {
         if (const directory::Keyspace* const found = id_ ? state.find(*id_) : nullptr) {
             keyspace_ = found->name;
             co_await operate(running, *id_);
-        } else if (auto command = plan(running, keyspace_, 0); command && !id_ && !is_late()) {
+        } else if (auto command = plan_keyspace(bed_, running, keyspace_, 0);
+                   command && !id_ && !is_late()) {
             // Two leaders may each get here. With one stamp, the later request is a retry of the
             // earlier one, and makes no second keyspace even if the first has been renamed.
             created_ = created_.value_or(command->created);

@@ -7,6 +7,10 @@
 
 namespace distkv::workloads {
 
+// Plans a keyspace in all regions, with its home in the given one.
+Result<directory::CreateKeyspace> plan_keyspace(const Testbed& bed, node::Running& running,
+                                                std::string name, std::size_t home);
+
 class Depositing : public Application {
 public:
     Depositing(Testbed& bed, std::string keyspace)
@@ -23,9 +27,6 @@ protected:
     // Returns how the next key begins. Its value is the same as its name.
     [[nodiscard]] virtual std::string prefix() const = 0;
 
-    // Plans a keyspace in all regions, with its home in the given one.
-    [[nodiscard]] Result<directory::CreateKeyspace> plan(node::Running& running, std::string name,
-                                                         std::size_t home) const;
     [[nodiscard]] bool is_late() const { return bed_.now() > run_.length * 3 / 5; }
     // The keyspace fails over only without loss, whatever happens to the default one.
     [[nodiscard]] bool is_excused() const final { return false; }
