@@ -183,12 +183,10 @@ Task<Result<void>> region_pause(const AdminClient& client, const RegionOptions& 
     const admin::RegionScope& scope = options.scope;
     const admin::Changed done = CO_TRY(co_await client.ask(admin::kPauseRegion, scope));
     CO_TRY(co_await wait_if_wanted(client, scope.keyspace, options.wait, output));
-    co_return report(
-        to_json(done),
-        fmt::format(
-            "Replication to {0} {1} paused; its copy goes stale until distkv region resume {0}.",
-            scope.region, done.changed ? "is" : "was already"),
-        output);
+    co_return report(to_json(done),
+                     fmt::format("The region {0} {1} paused; distkv region resume {0} ends that.",
+                                 scope.region, done.changed ? "is" : "was already"),
+                     output);
 }
 
 Task<Result<void>> region_resume(const AdminClient& client, const RegionOptions& options,
@@ -358,7 +356,8 @@ void add_region_verbs(AdminVerbs& verbs) {
     scoped(verbs.add("pause", "Pause replication to a region", options, region_pause))
         .help(
             "The region's copy goes stale until `region resume`. The home answers the reads that "
-            "need fresher data.",
+            "need fresher data. In an active keyspace the copy keeps up, and the region's clients "
+            "go to the nearest other region.",
             {"asia-pac", "asia-pac --keyspace shop"});
     named(verbs.add("drop", "Take a region out of an active keyspace", options, region_drop),
           options.scope.region)
