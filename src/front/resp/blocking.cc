@@ -241,6 +241,12 @@ Task<Result<model::Done>> RespSession::attempt(Turn& turn, Waiters::Waiter& wait
 // Returns true if the command is to be tried again.
 Task<bool> RespSession::await_keys(Waiters::Waiter& waiter, MonoTime due) {
     waiter.found_nothing();
+    // A change of rights releases only clients that are blocked, which this one was not during its
+    // first attempt.
+    if (const Turn& turn = *client_.blocked_in;
+        client_.permit.check(command_table(), turn.command, turn.words)) {
+        waiter.release(Release::kClientIsGone);
+    }
     stopwatch_.sent(service_.world(), service_.counters());
     client_.closing = !co_await send() || leaving_ || client_.closing;
     if (!client_.closing) {

@@ -74,6 +74,30 @@ TEST(RevokedRight, DoesNotReturnAtANodeThatRestartsCutOff) {
     planet.play();
 }
 
+// One client after the other begins to block, so that the revocation meets some of them during
+// their first attempt, which takes a few round trips.
+TEST(RevokedRight, EndsForAClientThatIsJustBeginningToBlock) {
+    ThreeNodes planet(1, 60s);
+    planet.at(20s, [](ThreeNodes& nodes) {
+        nodes.set_delay({1}, {2}, 20ms);
+        nodes.set_delay({1}, {3}, 20ms);
+        nodes.set_delay({2}, {3}, 20ms);
+    });
+    const auto say = [&](Duration when, std::vector<std::string> words, std::string start) {
+        planet.act(when, kTroubledNode, [=](node::Running& running) -> Task<void> {
+            const std::string said = co_await ask_own_node(running.world, words);
+            EXPECT_TRUE(said.starts_with(start)) << said;
+        });
+    };
+    for (Duration when = 29900ms; when < 30400ms; when += 10ms) {
+        say(when, {"BLPOP", "list", "0"}, "");
+    }
+    say(30s, {"ACL", "SETUSER", "default", "-blpop"}, "OK");
+    say(32s, {"RPUSH", "list", "secret"}, "");
+    say(34s, {"LINDEX", "list", "0"}, "secret");
+    planet.play();
+}
+
 // A thief who poses as a member could otherwise make a node keep old secrets for ever.
 TEST(RevokedRight, EndsAtANodeThatWasToldOfAFalseVersion) {
     Revocation planet;
