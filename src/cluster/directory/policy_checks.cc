@@ -109,11 +109,12 @@ Result<void> check_new_database(const State& state, std::uint64_t number) {
                     "those of the keyspaces default and db1 to db15",
                     kDatabaseNumberMin, kDatabaseNumberMax);
     }
-    if (const auto other = state.keyspace_numbered(number)) {
+    // The error does not name the other keyspace, because the caller may have no rights there.
+    if (state.keyspace_numbered(number)) {
         return fail(Errc::kInvalid,
-                    "database: {} is the number of '{}'; choose another, or first set "
-                    "database=0 there",
-                    number, state.find(*other)->name);
+                    "database: {} is taken by another keyspace; choose another number, or first "
+                    "set database=0 there",
+                    number);
     }
     return {};
 }

@@ -136,9 +136,6 @@ Result<void> check_rights(RespService& service, Connection& client, const Comman
     } else if (const auto denial = client.permit.check(command_table(), command, words)) {
         allowed = refuse(deny(service, client, *denial));
     }
-    if (!allowed && command.name == "select" && words[1] != "0") {
-        note_refused_select(client);
-    }
     return allowed;
 }
 

@@ -253,6 +253,9 @@ Task<bool> RespSession::answer_all() {
 void RespSession::reject(RespArguments words, const Error& why, RespWriter& out) {
     if (const Command* const command = command_table().row_for(words)) {
         ++service_.statistics().calls_of(*command).rejected;
+        if (command->name == "select" && (words.size() != 2 || words[1] != "0")) {
+            note_refused_select(client_);
+        }
     }
     client_.fail_transaction(why.detail);
     out.error(why.detail);

@@ -90,6 +90,7 @@ TEST(OwnKeyspace, NothingFallsBackToDefault) {
             {"INFO server, SELECT 17", "no database"},
             {"SELECT 17", "no database"},
             {"SELECT NaN", "no database"},
+            {"SELECT my patients", "no database"},
             {"SELECT 16, GET a, RESET, SELECT 17", "no database"},
             {"AUTH app wrong, SELECT 16, AUTH default any", "no database"}};
         for (const auto& [greeting, refusal] : greetings) {
@@ -199,12 +200,12 @@ TEST(DatabaseNumbers, BelongToOneKeyspaceAtATime) {
         EXPECT_EQ(co_await talk.say(0, "FLUSHALL, SELECT 16, DBSIZE"), "1");
 
         const char* const other = R"({"name":"other","partitions":1,"database":16})";
-        EXPECT_SAYS(co_await request(talk, "POST", "/v1/keyspaces", other), "of 'patients'");
+        EXPECT_SAYS(co_await request(talk, "POST", "/v1/keyspaces", other), "is taken");
         EXPECT_SAYS(co_await give_number(talk, "patients", 15), "must be 16 to");
         EXPECT_SAYS(co_await give_number(talk, "default", 20), "database 0 already");
         EXPECT_SAYS(co_await give_number(talk, "patients", 17), "true");
         EXPECT_SAYS(co_await request(talk, "POST", "/v1/keyspaces", other), "true");
-        EXPECT_SAYS(co_await give_number(talk, "other", 17), "of 'patients'");
+        EXPECT_SAYS(co_await give_number(talk, "other", 17), "is taken");
         EXPECT_EQ(co_await talk.say(1, "DBSIZE"), "1") << "a connection stays in its keyspace";
         EXPECT_SAYS(co_await talk.say(2, "AUTH app pw, SELECT 16"), "NOPERM");
         EXPECT_EQ(co_await talk.say(2, "SELECT 17, DBSIZE"), "1");
