@@ -4,6 +4,7 @@
 #include "consistency/need.h"
 #include "model/slot.h"
 #include "resp/answer.h"
+#include "resp/command_table.h"
 #include "resp/connection.h"
 #include "resp/handlers/handlers.h"
 #include "resp/pause.h"
