@@ -106,6 +106,7 @@ step_mixed_swarm() {
     mixed_swarm "$MIXED_SEEDS"
     has_counted mixed "keyspaces renamed"
     has_counted mixed "secrets replaced"
+    has_counted mixed "feeds of dropped keyspaces tried"
 }
 step_feature_swarm() {
     swarm lone-active "$PLANET_SEEDS" cluster --active --regions 3 --nodes-per-region 1
