@@ -13,6 +13,19 @@ std::unexpected<Error> closed_to_clients() {
                 "LOADING the keyspace has access=closed, as during a restore or an import");
 }
 
+// Returns the epoch that a replica must have reached before it answers a session. The first
+// partition of a cut announces the loss of all. A partition that has not moved yet still has the
+// lost writes, and sessions would not be told again, so they must wait for its next epoch.
+std::uint64_t epoch_for_sessions(const directory::Keyspace& keyspace,
+                                 const directory::Branch& home) {
+    const auto is_announced = [&home](const directory::Failover& one) {
+        return one.from == home.region && one.is_cut && !one.is_finished();
+    };
+    const bool awaits_cut = home.deposed != directory::Deposed::kNo &&
+                            std::ranges::any_of(keyspace.failovers, is_announced);
+    return home.epoch + (awaits_cut ? 1 : 0);
+}
+
 }  // namespace
 
 Result<Route> Router::route(KeyspaceId keyspace, SlotId slot) const {
@@ -35,8 +48,9 @@ Result<Route> Router::route(KeyspaceId keyspace, SlotId slot) const {
     }
     const directory::Branch& home = *directory.find(*group);
     const std::uint64_t version = found->policy_version + home.own_versions();
-    return home.rules().has_peers ? Route{*group, version, 0, is_closed, home.mode, home.region}
-                                  : Route{*group, version, home.epoch, is_closed};
+    return home.rules().has_peers
+               ? Route{*group, version, 0, is_closed, home.mode, home.region}
+               : Route{*group, version, epoch_for_sessions(*found, home), is_closed};
 }
 
 Result<Route> Router::route_write(const model::Context& context, SlotId slot) const {

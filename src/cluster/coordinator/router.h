@@ -48,9 +48,13 @@ struct Route {
 
     [[nodiscard]] const model::ModeRules& rules() const { return rules_of(mode); }
 
-    // Returns Request::epoch. A new session has lost nothing, and eventual promises nothing.
+    // Returns Request::epoch. It is 0 for a request that belongs to no session, or is promised
+    // nothing. Even the first request of a session needs the epoch: its answer counts as checked
+    // against the losses that this node knows, so it must not come from a replica that still has
+    // the lost writes.
     [[nodiscard]] std::uint64_t epoch_for(const model::Context& context) const {
-        return context.seen == Hlc{} || consistency::need_of(context).takes_anything() ? 0 : epoch;
+        const bool has_session = context.seen != Hlc{} || context.session != nullptr;
+        return has_session && !consistency::need_of(context).takes_anything() ? epoch : 0;
     }
 };
 

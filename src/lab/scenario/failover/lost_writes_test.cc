@@ -234,5 +234,48 @@ TEST(LostWrites, ANodeThatHasNotHeardOfTheFailoverDoesNotAnswerASession) {
     shop.play();
 }
 
+// Tokyo's copy of the directory says that one of two partitions has moved, with a cut. Its replicas
+// still have all that the old home has sent. A new session would count as told of the loss.
+TEST(LostWrites, AreNotShownToANewSessionOnceTheLossIsKnown) {
+    SplitBrain shop(Acknowledge::kAsync, directory::OrphanRule::kReview, 3, 2);
+    shop.act(SplitBrain::kSplit, SplitBrain::kThird, [](Shopper here) -> Task<void> {
+        model::SessionToken session;
+        model::Context context = here.context();
+        context.level = model::Level::kSession;
+        context.session = &session;
+        const auto is_answered = [&](ByteView key) {
+            return here.node.coordinator.get_now(context, model::slot_of(key), key).has_value();
+        };
+        const auto state = [&]() -> auto& { return here.node.directory.state(); };
+        const auto home_of = [&](ByteView key) {
+            return state().branch_of(context.keyspace, model::slot_of(key)).value();
+        };
+        EXPECT_NE(home_of("a"), home_of("b"));
+        const auto is_ready = [&](ByteView key) {
+            return state().find(home_of(key))->deposed != directory::Deposed::kNo &&
+                   is_answered(key);
+        };
+        while (!is_ready("a") || !is_ready("b")) {
+            co_await here.node.world.sleep_for(50ms);
+        }
+        const Bytes real = state().encode();
+        directory::State moved = directory::State::decode(real).value();
+        const GroupId first = home_of("a");
+        EXPECT_TRUE(moved.apply(directory::MoveHome{.group = first,
+                                                    .to = *moved.followers_of(first).begin(),
+                                                    .epoch = moved.find(first)->epoch,
+                                                    .after = {},
+                                                    .at = {},
+                                                    .lossy = true,
+                                                    .kept_until = {1},
+                                                    .cuts = true}));
+        here.node.directory.copy().replace(std::move(moved));
+        EXPECT_FALSE(is_answered("a")) << "its partition has moved";
+        EXPECT_FALSE(is_answered("b")) << "its partition is about to move";
+        here.node.directory.copy().replace(directory::State::decode(real).value());
+    });
+    shop.play();
+}
+
 }  // namespace
 }  // namespace distkv::scenario::test
