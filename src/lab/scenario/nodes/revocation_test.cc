@@ -75,7 +75,7 @@ TEST(RevokedRight, DoesNotReturnAtANodeThatRestartsCutOff) {
 }
 
 // One client after the other begins to block, so that the revocation meets some of them during
-// their first attempt, which takes a few round trips.
+// their first attempt, which takes a round trip unless their node leads the partition.
 TEST(RevokedRight, EndsForAClientThatIsJustBeginningToBlock) {
     ThreeNodes planet(1, 60s);
     planet.at(20s, [](ThreeNodes& nodes) {
@@ -83,14 +83,17 @@ TEST(RevokedRight, EndsForAClientThatIsJustBeginningToBlock) {
         nodes.set_delay({1}, {3}, 20ms);
         nodes.set_delay({2}, {3}, 20ms);
     });
-    const auto say = [&](Duration when, std::vector<std::string> words, std::string start) {
-        planet.act(when, kTroubledNode, [=](node::Running& running) -> Task<void> {
+    const auto say = [&](Duration when, const std::vector<std::string>& words,
+                         const std::string& start, std::uint64_t node = 1) {
+        planet.act(when, node, [=](node::Running& running) -> Task<void> {
             const std::string said = co_await ask_own_node(running.world, words);
             EXPECT_TRUE(said.starts_with(start)) << said;
         });
     };
     for (Duration when = 29900ms; when < 30400ms; when += 10ms) {
-        say(when, {"BLPOP", "list", "0"}, "");
+        for (const std::uint64_t node : {1, 2, 3}) {
+            say(when, {"BLPOP", "list", "0"}, "", node);
+        }
     }
     say(30s, {"ACL", "SETUSER", "default", "-blpop"}, "OK");
     say(32s, {"RPUSH", "list", "secret"}, "");
