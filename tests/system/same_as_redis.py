@@ -13,6 +13,7 @@ that this server has added are compared.
 """
 import contextlib
 import difflib
+import itertools
 import os
 import re
 import shlex
@@ -65,15 +66,27 @@ def connect(port, database="1"):
 
 
 def catch_up(ports):
-    """Returns when each node has heard of all changes. They come in order, so a mark is enough."""
-    mark = uuid.uuid4().hex
-    for port in ports:
-        listener, writer = connect(port), connect(port)
+    """Returns when each node has heard of all changes. They come in order, so a mark is enough.
+
+    All nodes must have heard the same last mark, or a story might still be told of it.
+    """
+    prefix = f"{{{uuid.uuid4().hex}}}"
+    listeners = [connect(port) for port in ports]
+    for listener in listeners:
         listener.ask(["HELLO", "3"])
-        listener.ask(["CLIENT", "TRACKING", "ON", "BCAST", "PREFIX", mark])
-        writer.ask(["INCR", mark])
-        while mark not in str(listener.read()):  # The push of a FLUSHALL may cover the mark.
-            writer.ask(["INCR", mark])
+        listener.ask(["CLIENT", "TRACKING", "ON", "BCAST", "PREFIX", prefix])
+
+    def hears(listener, mark):
+        while prefix in (said := str(listener.read())):
+            if mark in said:
+                return True
+        return False  # It was the push of a FLUSHALL, which may cover the mark.
+
+    for number in itertools.count():
+        mark = f"{prefix}{number}."
+        connect(ports[0]).ask(["INCR", mark])
+        if all(hears(listener, mark) for listener in listeners):
+            return
 
 
 def play(ports, lines, database, is_spread=False):
