@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
 """Three real regions work for an hour under faults. They must lose nothing, and must not grow.
 
-Clients use each mode of keyspace, with history and journals of two minutes. Each minute a node is
-killed, stopped or frozen. Node 3 is only ever frozen, so a leak has the whole time to show there.
-Memory and disk are flat if their peaks in the last third are at most 15 % above those of the middle
-third; a run shorter than 45 minutes only reports them. Exit code 1 on failure.
+Clients use each mode of keyspace, database 1 and a child, with history and journals of two minutes.
+One keyspace after the other is created, split three times under load, restored, renamed and dropped.
+Every ten minutes the cluster's secrets are replaced. Each minute a node is killed, stopped or frozen.
+Node 3 is only ever frozen, so a leak has the whole time to show there.
+Memory and disk are flat if their medians in the last third are at most 15 % above those of the middle
+third. A leak raises the median as much as the peak, but the peak also depends on whether a fault happens
+to meet a split. A run shorter than 45 minutes only reports them. Exit code 1 on failure.
 """
 import argparse
 import collections
@@ -17,18 +20,25 @@ import pathlib
 import random
 import re
 import signal
+import statistics
+import subprocess
 import tempfile
 import threading
 import time
 
-from real_nodes import (Redis, distkv, expect, found_with_partitions, http, must, run, says, start_regions,
-                        wait)
+from real_nodes import PROGRAM, Redis, distkv, expect, http, must, run, says, start_regions, wait
 
-KEYSPACES = {"shop": "partitions=4 journal=2m history=2m audit=on", "carts": "partitions=2 mode=active",
-             "catalogue": "partitions=2 mode=global", "eu": "partitions=2 allow=eu-west,us-east"}
+KEYSPACES = {"shop": "partitions=4 journal=2m history=2m audit=on",
+             "carts": "partitions=2 mode=active journal=2m", "catalogue": "partitions=2 mode=global",
+             "eu": "partitions=2 allow=eu-west,us-east", "child": "parent=default prefix=child:"}
+LOGIN = ["AUTH", "app", "secret"]
+LIBRARY = """#!lua name=soak
+redis.register_function('by_type', function(event) return {event.type} end)
+redis.register_function('count', function(sum, event) return (sum or 0) + 1 end)"""
 PASSING = ("-TRYAGAIN", "-UNKNOWN", "-LAGGING", "-CONFLICT", "-ABORTED")  # Faults may cause these.
 ACCOUNTS = [f"account:{n}" for n in range(16)]
 GROWTH_MAX = 1.15
+CHORE_SECONDS_MAX = 300  # A fault can undo a split, which then pauses before it tries again.
 done = threading.Event()
 
 
@@ -44,7 +54,7 @@ class Client:
         with contextlib.suppress(OSError):
             if not self.redis:
                 self.redis = Redis(random.choice(self.nodes).resp, patience=10)
-                if self.redis.ask(["SELECT", self.keyspace]) != "+OK":
+                if self.redis.ask(LOGIN) != "+OK" or self.redis.ask(["SELECT", self.keyspace]) != "+OK":
                     raise OSError
             self.redis.send(*commands)
             answers = [self.redis.read() for _ in commands]
@@ -57,15 +67,34 @@ class Client:
         return None
 
 
-def turns(every):
-    return itertools.takewhile(lambda _: not done.wait(every), itertools.count())
+def turns(every, end=done):
+    return itertools.takewhile(lambda _: not end.wait(every), itertools.count())
 
 
-def count(nodes, keyspace):
+def insist(nodes, words, is_so=None):
+    """Repeats a verb that a fault may interrupt, until it succeeds or, if that is given, until `is_so`."""
+    due = time.monotonic() + CHORE_SECONDS_MAX
+    while True:
+        verb = subprocess.run([PROGRAM, *words.split(), "--at", f"127.0.0.1:{random.choice(nodes).http}"],
+                              check=False, text=True, capture_output=True, stdin=subprocess.DEVNULL)
+        if is_so() if is_so else verb.returncode == 0:
+            return verb.stdout
+        must(time.monotonic() < due, f"`distkv {words}` does not get done: {verb.stdout}{verb.stderr}")
+        time.sleep(1)
+
+
+def partitions_of(nodes, keyspace):
+    """Returns 0 if there is no such keyspace."""
+    listed = json.loads(insist(nodes, "keyspace list --json"))["keyspaces"]
+    return next((each["partitions"] for each in listed if each["name"] == keyspace), 0)
+
+
+def count(nodes, keyspace, end=done, prefix=""):
     """Each write has its own bit of a counter, so no unknown write can make up for a lost one."""
     client, sure, sent = Client(nodes, keyspace), collections.Counter(), collections.Counter()
-    for turn in turns(0.1):
-        key, bit = f"bits:{turn // 30}", 4 ** (turn % 30)  # A write that counts twice sets an odd bit.
+    for turn in turns(0.1, end):
+        key = f"{prefix}bits:{turn // 30}"
+        bit = 4 ** (turn % 30)  # A write that counts twice sets an odd bit.
         sent[key] |= bit
         sure[key] |= bit if client.ask(f"INCRBY {key} {bit}") else 0
 
@@ -79,9 +108,9 @@ def count(nodes, keyspace):
     return f"{keyspace} has {sum(bits.bit_count() for bits in sure.values()):,} writes"
 
 
-def transfer(nodes):
-    client, audits = Client(nodes, "shop"), 0
-    for turn in turns(0.2):
+def transfer(nodes, keyspace, end=done):
+    client, audits = Client(nodes, keyspace), 0
+    for turn in turns(0.2, end):
         payer, payee = random.sample(ACCOUNTS, 2)
         begin, commit = ("MULTI", "EXEC") if turn % 2 else ("BEGIN", "COMMIT")
         if client.ask(begin):
@@ -92,15 +121,17 @@ def transfer(nodes):
     return f"the accounts were balanced {audits:,} times"
 
 
-def churn(nodes, keyspace):
+def churn(nodes, keyspace, end=done):
     """Writes much, but keeps little."""
     client = Client(nodes, keyspace)
-    for turn in turns(0.2):
+    for turn in turns(0.2, end):
         client.ask(f"SET blob:{turn % 50} {random.randbytes(20_000).hex()}", f"SET short:{turn} x EX 20",
                    f"HSET user:{turn % 100} age {turn % 90}", f"SADD set {turn}", f"SREM set {turn - 50}",
                    f"ZADD scores {turn} {turn % 100}", f"LPUSH queue {turn}", "LTRIM queue 0 49",
                    f"WITH eventual GET short:{turn}", f"PUBLISH news {turn}",
                    ["EVAL", f"return redis.call('set', KEYS[1], {turn % 100})", "1", "scripted"])
+        if turn % 500 == 499:
+            says(nodes[2].http, f"keyspace delete-keys {keyspace} blob:1* --yes")
         if keyspace == "shop":
             client.ask(f"XADD stream MAXLEN 100 * n {turn}", f"HSETEX fields EX 20 FIELDS 1 {turn} x",
                        "SEQUENCE numbers", "LOCK job 100", "BLPOP queue 0.01")
@@ -111,17 +142,71 @@ def churn(nodes, keyspace):
     return f"{keyspace} has churned {turn:,} times"
 
 
-def follow(nodes, cursor):
+def cursor_of(nodes, keyspace):
+    answers = []
+    wait(f"the feed of {keyspace} begins", lambda: answers.append(
+        http(random.choice(nodes).http, f"/v1/feeds/{keyspace}?from=now")) or answers[-1][0] == 200)
+    return json.loads(answers[-1][1])["cursor"]
+
+
+def follow(nodes, keyspace, cursor, end=done):
     values = collections.Counter()
-    for _ in turns(1):
-        status, body = http(random.choice(nodes).http, f"/v1/feeds/shop?from={cursor}&match=bits:*")
+    for _ in turns(1, end):
+        status, body = http(random.choice(nodes).http, f"/v1/feeds/{keyspace}?from={cursor}&match=bits:*")
         must(status == 200 or status == 0 or status >= 500, f"the feed has ended: {body}")
         if status == 200:
             cursor = json.loads(body)["cursor"]
             for change in json.loads(body)["changes"]:
                 before, values[change["key"]] = values[change["key"]], int(change["value"])
                 must((before ^ int(change["value"])).bit_count() == 1, f"after {before} comes {change}")
+    must(values, f"the feed of {keyspace} has shown nothing")
     return f"the feed has shown {sum(bits.bit_count() for bits in values.values()):,} changes, each once"
+
+
+def has_all_users(nodes, keyspace):
+    return says(nodes[2].http, f"index query {keyspace}-by-age --keyspace {keyspace}").count("user:") == 100
+
+
+def split_under_load(nodes, name, folder):
+    """Splits a new keyspace into eight. Its clients, its feed, its index and its backup must go on."""
+    insist(nodes, f"keyspace create {name} partitions=1 journal=10m history=2m",
+           lambda: partitions_of(nodes, name))
+    insist(nodes, f"index create {name}-by-age --from {name} --match user:* --field age",
+           lambda: partitions_of(nodes, f"{name}-by-age"))
+    cursor, end = cursor_of(nodes, name), threading.Event()
+    with concurrent.futures.ThreadPoolExecutor(4) as pool, contextlib.ExitStack() as stack:
+        stack.callback(end.set)
+        tasks = [pool.submit(job, nodes, name, end) for job in (count, transfer, churn)]
+        tasks.append(pool.submit(follow, nodes, name, cursor, end))
+        for number in (2, 4, 8):
+            time.sleep(random.uniform(20, 70))  # So that splits begin at all moments of the faults.
+            insist(nodes, f"keyspace set {name} partitions={number} --wait")
+            insist(nodes, f"backup run {folder}/{name} --keyspace {name}")
+    print(f"ok: {'; '.join(task.result() for task in tasks)}", flush=True)
+    must(partitions_of(nodes, name) == 8, f"{name} has not split")
+    wait(f"the index of {name} has all users", lambda: has_all_users(nodes, name))
+
+
+def grow(nodes, folder):
+    for turn in turns(1):
+        name = f"growing{turn}"
+        split_under_load(nodes, name, folder)
+        insist(nodes, f"restore {folder}/{name} --keyspace {name} --as restored")
+        balances = []
+        wait("the restored keyspace answers", lambda: balances.extend(
+            Client(nodes, "restored").ask(["MGET", *ACCOUNTS]) or ()) or balances)
+        amounts = [int(each) for each in balances[1:] if each != "$-1"]
+        must(amounts and sum(amounts) == 0, f"the money in the backup of {name}: {balances}")
+        insist(nodes, f"index drop {name}-by-age", lambda: not partitions_of(nodes, f"{name}-by-age"))
+        insist(nodes, f"keyspace rename {name} grown", lambda: partitions_of(nodes, "grown"))
+        for each in ("grown", "restored"):
+            insist(nodes, f"keyspace drop {each} --yes", lambda: not partitions_of(nodes, each))
+    return f"{turn + 1} keyspaces have split into eight"
+
+
+def replace_secrets(nodes):
+    replaced = sum(bool(insist(nodes, "secrets replace")) for _ in turns(600))
+    return f"the secrets were replaced {replaced} times"
 
 
 def strike(nodes, folder):
@@ -150,15 +235,20 @@ def megabytes(nodes):
 
 
 def soak(stack, folder, minutes):
-    found_with_partitions()
     nodes = start_regions(stack, folder, 1)
     at = f"127.0.0.1:{nodes[0].http}"
     for name, settings in KEYSPACES.items():
         distkv(at, f"keyspace create {name} {settings}")
-    distkv(at, "index create by_age --from shop --match user:* --field age")
-    cursor = json.loads(http(nodes[0].http, "/v1/feeds/shop?from=now")[1])["cursor"]
-    jobs = [(transfer,), (follow, cursor), (strike, folder), (churn, "shop"), (churn, "carts"),
-            *((count, name) for name in KEYSPACES)]
+    admin = Redis(nodes[0].resp)
+    for words in ("ACL SETUSER app on >secret allkeyspaces ~* &* +@all -@admin".split(), ["SELECT", "shop"]):
+        must(admin.ask(words) == "+OK", f"{words} has failed")
+    wait("the functions are loaded", lambda: admin.ask(["FUNCTION", "LOAD", "REPLACE", LIBRARY]) == "soak")
+    distkv(at, "view create orders --from shop --match order:* --function count --route by_type")
+    for name in ("shop", "carts"):
+        distkv(at, f"index create {name}-by-age --from {name} --match user:* --field age")
+    jobs = [(transfer, "shop"), (follow, "shop", cursor_of(nodes, "shop")), (churn, "shop"), (churn, "carts"),
+            (strike, folder), (grow, folder), (replace_secrets,), (count, "default", done, "child:"),
+            *((count, name) for name in ("shop", "carts", "catalogue", "eu", "1"))]
     pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(len(jobs)))
     stack.callback(done.set)
     tasks, samples = [pool.submit(job, nodes, *more) for job, *more in jobs], []
@@ -170,15 +260,19 @@ def soak(stack, folder, minutes):
     done.set()
     for task in tasks:
         print(f"ok: {task.result()}", flush=True)
-    wait("the index has all users",
-         lambda: says(nodes[0].http, "index query by_age --keyspace shop").count("user:") == 100)
+    for name in ("shop", "carts"):
+        wait(f"the index of {name} has all users", lambda: has_all_users(nodes, name))
+    orders = len(Client(nodes, "shop").ask("KEYS order:*")) - 1
+    wait(f"the view has counted {orders} orders",
+         lambda: Client(nodes, "orders").ask("GET opened") == str(orders))
     distkv(at, f"audit anchor shop {folder}/anchor")
     distkv(at, f"audit verify shop --anchor {folder}/anchor")
     distkv(at, f"restore {folder}/backup --keyspace shop --as restored")
     third = len(samples) // 3
     for what, sizes in zip(("memory", "disk 1", "disk 2", "disk 3"), zip(*samples)):
-        middle, last = max(sizes[third:-third]), max(sizes[-third:])
-        expect(f"{what} peaked at {middle} MB, then at {last}", minutes < 45 or last <= GROWTH_MAX * middle)
+        middle, last = statistics.median_low(sizes[third:-third]), statistics.median_low(sizes[-third:])
+        expect(f"{what} had {middle} MB, then {last}, and {max(sizes)} at most",
+               minutes < 45 or last <= GROWTH_MAX * middle)
 
 
 def main():
