@@ -30,6 +30,10 @@ fi
 
 rm -rf build/bare/log
 source tools/bare_root.sh "$suite"
+# Debian's installer and its images have the security updates, but debootstrap leaves them out.
+# Debian 12 has clang 22 only there.
+echo "$(cut -d ' ' -f 1,2 "$root/etc/apt/sources.list")-security $suite-security main" \
+    >"$root/etc/apt/sources.list.d/security.list"
 mount --bind "$root" "$root"  # Namespaces can be made inside only if its top is a mount.
 mount -t sysfs -o ro sysfs "$root/sys"
 mount -t proc proc "$root/proc"
