@@ -13,6 +13,9 @@ fi
 
 chmod 755 "$WORK"
 install -D build/distkv "$WORK/bin/distkv"
+# The package brings the compiler's libraries. A compiler that ./dev has fetched lies in our home, which
+# the unit's user may not read.
+ldd build/distkv | grep -oP '=> \K\S+/lib(stdc\+\+|gcc_s)\S+' | xargs install -D -t "$WORK/lib"
 cp tools/package/debian/distkv.service "$WORK"
 export PATH=$WORK/bin:$PATH
 cat >"$WORK/bin/ssh" <<'END'
@@ -28,7 +31,8 @@ unit() { sed -n "s/^$1=//p" "$WORK/distkv.service"; }
 case $* in
 "enable --now distkv")
     setsid setpriv --reuid "$(unit User)" --regid "$(unit User)" --clear-groups \
-        env -i $(unit ExecStart | sed "s|/usr|$WORK|") </dev/null &>>"$MACHINE/log" &
+        env -i LD_LIBRARY_PATH="$WORK/lib" $(unit ExecStart | sed "s|/usr|$WORK|") \
+        </dev/null &>>"$MACHINE/log" &
     echo $! >"$MACHINE/pid" ;;
 "kill --signal "*" distkv") kill -s "$3" "$(cat "$MACHINE/pid")" ;;
 *) exit 1 ;;
