@@ -5,9 +5,9 @@ Clients use each mode of keyspace, database 1 and a child, with history and jour
 One keyspace after the other is created, split three times under load, restored, renamed and dropped.
 Every ten minutes the cluster's secrets are replaced. Each minute a node is killed, stopped or frozen.
 Node 3 is only ever frozen, so a leak has the whole time to show there.
-Memory and disk are flat if their medians in the last third are at most 15 % above those of the middle
-third. A leak raises the median as much as the peak, but the peak also depends on whether a fault happens
-to meet a split. A run shorter than 45 minutes only reports them. Exit code 1 on failure.
+Memory and disk are flat if their peaks in the last third are at most 15 % above those of the middle
+third; a run shorter than 45 minutes only reports them. All samples go to `samples.json` (see --keep),
+which shows whether a peak was a leak. Exit code 1 on failure.
 """
 import argparse
 import collections
@@ -20,7 +20,6 @@ import pathlib
 import random
 import re
 import signal
-import statistics
 import subprocess
 import tempfile
 import threading
@@ -103,6 +102,7 @@ def count(nodes, keyspace, end=done, prefix=""):
         found = [0 if each == "$-1" else int(each) for each in values[1:]] if values else []
         return found and all(not sure[key] & ~bits and not bits & ~sent[key]
                              for key, bits in zip(sent, found))
+    must(any(sure.values()), f"{keyspace} has acknowledged no write")
     for node in client.nodes:
         wait(f"node {node.number} has each acknowledged write of {keyspace} once", lambda: has_all(node))
     return f"{keyspace} has {sum(bits.bit_count() for bits in sure.values()):,} writes"
@@ -118,6 +118,7 @@ def transfer(nodes, keyspace, end=done):
         if balances := client.ask("MULTI", ["MGET", *ACCOUNTS], "EXEC"):
             must(sum(int(each) for each in balances[1][1:] if each != "$-1") == 0, f"money: {balances}")
             audits += 1
+    must(audits, f"the accounts of {keyspace} were never read")
     return f"the accounts were balanced {audits:,} times"
 
 
@@ -131,7 +132,7 @@ def churn(nodes, keyspace, end=done):
                    f"WITH eventual GET short:{turn}", f"PUBLISH news {turn}",
                    ["EVAL", f"return redis.call('set', KEYS[1], {turn % 100})", "1", "scripted"])
         if turn % 500 == 499:
-            says(nodes[2].http, f"keyspace delete-keys {keyspace} blob:1* --yes")
+            insist(nodes, f"keyspace delete-keys {keyspace} blob:1* --yes")
         if keyspace == "shop":
             client.ask(f"XADD stream MAXLEN 100 * n {turn}", f"HSETEX fields EX 20 FIELDS 1 {turn} x",
                        "SEQUENCE numbers", "LOCK job 100", "BLPOP queue 0.01")
@@ -258,6 +259,7 @@ def soak(stack, folder, minutes):
         if len(samples) % 30 == 0:
             print(f"minute {len(samples) // 6}: MB of memory, and of the disks: {samples[-1]}", flush=True)
     done.set()
+    (folder / "samples.json").write_text(json.dumps(samples))
     for task in tasks:
         print(f"ok: {task.result()}", flush=True)
     for name in ("shop", "carts"):
@@ -270,9 +272,8 @@ def soak(stack, folder, minutes):
     distkv(at, f"restore {folder}/backup --keyspace shop --as restored")
     third = len(samples) // 3
     for what, sizes in zip(("memory", "disk 1", "disk 2", "disk 3"), zip(*samples)):
-        middle, last = statistics.median_low(sizes[third:-third]), statistics.median_low(sizes[-third:])
-        expect(f"{what} had {middle} MB, then {last}, and {max(sizes)} at most",
-               minutes < 45 or last <= GROWTH_MAX * middle)
+        middle, last = max(sizes[third:-third]), max(sizes[-third:])
+        expect(f"{what} peaked at {middle} MB, then at {last}", minutes < 45 or last <= GROWTH_MAX * middle)
 
 
 def main():
