@@ -7,6 +7,7 @@ then a full disk, a failover and a restart of all. It needs root, to mount a sma
 """
 import argparse
 import contextlib
+import itertools
 import json
 import os
 import pathlib
@@ -111,11 +112,28 @@ def see_charts(page):
     page.look("charts")
 
 
+def leave_a_mebibyte(disk):
+    with open(disk / "filler", "ab") as filler:
+        if (more := shutil.disk_usage(disk).free - (1 << 20)) > 0:
+            os.posix_fallocate(filler.fileno(), filler.tell(), more)
+
+
+def leave_behind(disk, nodes):
+    """Changes a setting that node 1 cannot store. A node takes such changes while it has 2 MiB, and
+    its store may free that much by itself, so the filler must take what has been freed."""
+    hours = itertools.count(1)
+
+    def is_behind():
+        leave_a_mebibyte(disk)
+        distkv(f"127.0.0.1:{nodes[1].http}", f"keyspace set default history={next(hours)}h")
+        return "is full" in http(nodes[0].http, "/v1/regions")[1]
+    wait("node 1 cannot store a change", is_behind)
+
+
 def fill_the_disk(page, disk, nodes):
-    with open(disk / "filler", "wb") as filler:
-        os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(disk).free - (1 << 20))
+    leave_a_mebibyte(disk)
     wait("the home moves away", lambda: "has failed over" in http(nodes[1].http, "/v1/cluster/events")[1])
-    distkv(f"127.0.0.1:{nodes[1].http}", "keyspace set default history=1h")  # Node 1 cannot store that.
+    leave_behind(disk, nodes)
     page.open(page.at)
     page.wait("the node with the full disk says so, and shows the nodes",
               says("#verdict.bad", "Node 1 has too little disk space"), says("#detour", "disk .* is full"),
