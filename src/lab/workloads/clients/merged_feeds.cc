@@ -73,7 +73,7 @@ public:
         bed.on.replica.emplace_back([this](auto&, GroupId, const partition::Record& record) {
             const Hlc began = record.peering.backlog.began;
             if (record.peering.is_busy() && began != Hlc{}) {
-                Hlc& last = backlogs_[record.state.origin.region][began];
+                Hlc& last = backlogs_[{record.state.keyspace, record.state.origin.region}][began];
                 last = std::max(last, record.seen.newest());
             }
         });
@@ -154,7 +154,7 @@ private:
     }
 
     void judge_mark(const service::FeedCursor& cursor) {
-        for (const auto& [began, last] : backlogs_[cursor.region]) {
+        for (const auto& [began, last] : backlogs_[{cursor.keyspace, cursor.region}]) {
             if (began <= cursor.mark() && cursor.mark() <= last) {
                 violate(fmt::format("a feed has a mark within a backlog: {}", *cursor.mark()));
             }
@@ -215,7 +215,9 @@ private:
 
     std::map<NodeId, Consumer> consumers_;
     std::map<NodeId, std::string> last_errors_;
-    std::map<model::RegionId, std::map<Hlc, Hlc>> backlogs_;  // By their first stamp, the last.
+    // The last stamp of each backlog, by its first. Another active keyspace, like a restored copy,
+    // has backlogs of its own, which do not concern this feed.
+    std::map<std::pair<KeyspaceId, model::RegionId>, std::map<Hlc, Hlc>> backlogs_;
 };
 
 }  // namespace
