@@ -5,9 +5,8 @@ Clients use each mode of keyspace, database 1 and a child, with history and jour
 One keyspace after the other is created, split three times under load, restored, renamed and dropped.
 Every ten minutes the cluster's secrets are replaced. Each minute a node is killed, stopped or frozen.
 Node 3 is only ever frozen, so a leak has the whole time to show there.
-Memory and disk are flat if their peaks in the last third are at most 15 % above those of the middle
-third; a run shorter than 45 minutes only reports them. All samples go to `samples.json` (see --keep),
-which shows whether a peak was a leak. Exit code 1 on failure.
+A run shorter than 45 minutes only reports the sizes of memory and disks. All samples of them go to
+`samples.json` (see --keep). Exit code 1 on failure.
 """
 import argparse
 import collections
@@ -20,6 +19,7 @@ import pathlib
 import random
 import re
 import signal
+import statistics
 import subprocess
 import tempfile
 import threading
@@ -235,6 +235,20 @@ def megabytes(nodes):
     return [int(memory[1]) // 1024, *map(int, disks)]
 
 
+def growth_of(sizes):
+    """Compares the last third of the samples with what came before, by median and by peak.
+
+    A leak raises the median. That is compared with the middle third, because the caches fill in the first.
+    A disk's peaks last only one or two samples, so a third may miss its highest by chance. They are
+    compared with all earlier ones: a peak that the first minutes have had too is no growth.
+    """
+    third = len(sizes) // 3
+    for name, measure, earlier in (("median", statistics.median_low, sizes[third:-third]),
+                                   ("peak", max, sizes[:-third])):
+        before, after = measure(earlier), measure(sizes[-third:])
+        yield f"had a {name} of {before} MB, then of {after}", after <= GROWTH_MAX * before
+
+
 def soak(stack, folder, minutes):
     nodes = start_regions(stack, folder, 1)
     at = f"127.0.0.1:{nodes[0].http}"
@@ -270,10 +284,9 @@ def soak(stack, folder, minutes):
     distkv(at, f"audit anchor shop {folder}/anchor")
     distkv(at, f"audit verify shop --anchor {folder}/anchor")
     distkv(at, f"restore {folder}/backup --keyspace shop --as restored")
-    third = len(samples) // 3
     for what, sizes in zip(("memory", "disk 1", "disk 2", "disk 3"), zip(*samples)):
-        middle, last = max(sizes[third:-third]), max(sizes[-third:])
-        expect(f"{what} peaked at {middle} MB, then at {last}", minutes < 45 or last <= GROWTH_MAX * middle)
+        for finding, is_flat in growth_of(sizes):
+            expect(f"{what} {finding}", minutes < 45 or is_flat)
 
 
 def main():
