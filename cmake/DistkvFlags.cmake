@@ -25,6 +25,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     -Wno-dangling-pointer
     # These point into std::variant and std::string, and come and go with what the profile inlines.
     -Wno-maybe-uninitialized -Wno-restrict
+    # GCC spends a twentieth of its time on collecting garbage. With this it begins later, and makes the same code.
+    --param=ggc-min-heapsize=524288
     # Without this, ccache cannot keep what is compiled with a precompiled header.
     -fpch-preprocess -pipe)
 else()
