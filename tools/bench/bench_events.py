@@ -69,6 +69,11 @@ def journal_costs(*settings):
         return [side.load(*SET, "--for", "3s") for side in (ours, theirs)]
 
 
+def audit_costs():
+    """An audited keyspace cannot split, so it must name its number of partitions."""
+    return journal_costs("partitions=1", "audit=on")
+
+
 def feed_catches_up():
     with One("journal=1h", flags=DISTINCT) as node:
         cursor = Client(node.port).ask(["FEED", "FROM", "now"])[2]
@@ -161,7 +166,7 @@ def compare(table, what, target, words, yardstick):
 def main():
     table = Table(options(__doc__))
     for what, target, measure in (("SET with a journal, without", 0.75, journal_costs),
-                                  ("SET with the audit, without", 0.65, lambda: journal_costs("audit=on")),
+                                  ("SET with the audit, without", 0.65, audit_costs),
                                   ("a feed catches up, SET", 2, feed_catches_up),
                                   ("a feed's delay, 100 ms", 1, feed_delays),
                                   ("SET during a base, without", 0.7, writes_during_a_base),
