@@ -14,6 +14,10 @@ Field field_of(Tag tag, ByteView element, const Writer& writer) {
 
 // Returns what a new cell clears: the other writers' cells of the element. For a shared cell it
 // includes what that cell cleared, because the cell itself is replaced.
+//
+// In an active keyspace it also includes what the writer's own previous cell cleared. The writer
+// may have collected those cells already, while a region that is cut off still has them. If that
+// region catches up by a difference, it gets only the newest version, so that one must hide them.
 model::VersionVector seen_of(const KeyState& state, Tag tag, ByteView element,
                              const Writer& writer) {
     model::VersionVector clears;
@@ -21,7 +25,7 @@ model::VersionVector seen_of(const KeyState& state, Tag tag, ByteView element,
         // Equal: an earlier step of this command.
         CHECK(other.cell.dot <= writer.dot || MUTANT(partition_writes_past_intents),
               "a writer's dot is above all that it has seen");
-        if (is_shared(tag)) {
+        if (is_shared(tag) || (writer.is_active() && other.field.owner == writer.dot.origin)) {
             clears.join(other.cell.clears);
         }
         if (other.cell.dot.origin != writer.dot.origin) {

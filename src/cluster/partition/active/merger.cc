@@ -423,8 +423,9 @@ struct DrainStep {
 
 }  // namespace
 
-// A difference has only the newest version of each cell. That is enough, because a dead cell is
-// collected only after all peers have seen the write that removed it.
+// A difference has only the newest version of each cell. That is enough, because that version hides
+// all that its earlier ones have hidden (crdt/writer.cc), and is collected only when all peers have
+// it.
 Task<Result<void>> Merger::send_difference(GroupId id, VersionVector since, SendPiece send) {
     const VersionVector until = CO_TRY(status(id)).seen;
     Pieces pieces({.attempt = world_.rng().next(),

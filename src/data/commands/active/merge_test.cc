@@ -1,5 +1,5 @@
-// Three regions run random commands, merge in any causal order, and collect whenever they may. A
-// fourth only merges. All must end up alike.
+// Three regions run random commands, merge in any causal order or by differences, and collect
+// whenever they may. A fourth only merges. All must end up alike.
 #include "commands/active/merge.h"
 
 #include <gtest/gtest.h>
@@ -47,6 +47,45 @@ constexpr std::string_view kMergedCommands[] = {"SET k #",
 constexpr std::string_view kMergedOfAnyType[] = {"DEL k",     "DEL k",       "EXPIRE k 80#",
                                                  "PERSIST k", "PEXPIRE k #", "PEXPIRE k #"};
 
+// What a comparison of regions sums up. It has the values that have lost, which would show again if
+// the winner were removed, but not the index, which each region makes itself.
+std::uint64_t compared_sum(const MergingRegion& region) {
+    crdt::KeyState shared;
+    for (const crdt::Effect& each : region.keys.at("k").all()) {
+        if (!crdt::is_derived(each.field.tag)) {
+            shared.put(each);
+        }
+    }
+    return storage::checksum_of({.space = {1}, .key = "k"}, shared).low;
+}
+
+// Afterwards, collecting must leave nothing of a key that is deleted.
+void expect_agreement(std::vector<MergingRegion>& regions, std::uint64_t seed) {
+    MergingRegion witness{{{4}, 5}, regions[0].merge};
+    for (const MergingRegion& region : regions) {
+        witness.merge_from(region, SIZE_MAX);
+    }
+    for (MergingRegion& region : regions) {
+        region.merge_from(witness, SIZE_MAX);
+        witness.now = region.now;
+        ASSERT_EQ(region.keys["k"].summary.expiring, crdt::summarize(region.keys["k"]).expiring)
+            << seed;
+        ASSERT_EQ(region.shown(), witness.shown()) << "seed " << seed;
+        ASSERT_EQ(compared_sum(region), compared_sum(witness)) << "seed " << seed;
+        ASSERT_EQ(region.keys["k"].summary.live, crdt::summarize(region.keys["k"]).live) << seed;
+        region.marks_lives = true;
+        region.restore();
+        region.run("SET k 1");
+        region.run("DEL k");
+        for (int walk = 0; walk < 2; ++walk) {
+            region.collect_all(region.seen);
+            region.trim();
+        }
+        ASSERT_EQ(region.keys["k"], crdt::KeyState()) << "seed " << seed;
+        ASSERT_EQ(region.renewals, 0) << "seed " << seed;
+    }
+}
+
 void merge_at_random(std::uint64_t seed) {
     base::Rng rng(seed);
     const ByteView merge = seed % 3 == 0 ? "siblings" : "";
@@ -55,7 +94,9 @@ void merge_at_random(std::uint64_t seed) {
     // Most histories stay with a few commands, so that they meet.
     const std::size_t first = rng.below(std::size(kMergedCommands));
     const std::size_t kinds = 2 + rng.below(8);
-    for (std::uint64_t steps = 10 + rng.below(120); steps > 0; --steps) {
+    // In half of the histories, the first region hears nothing during so many of the last steps.
+    const std::uint64_t cut_for = seed % 2 == 1 ? 100 : 0;
+    for (std::uint64_t steps = 10 + cut_for + rng.below(120); steps > 0; --steps) {
         const std::size_t here = rng.below(3);
         const std::size_t other = (here + 1 + rng.below(2)) % 3;
         MergingRegion& region = regions[here];
@@ -81,7 +122,14 @@ void merge_at_random(std::uint64_t seed) {
             region.run(line);
             continue;
         }
-        region.merge_from(regions[other], 1 + rng.below(8));
+        if (here == 0 && steps < cut_for) {
+            continue;
+        }
+        if (cut_for > 0 && rng.below(3) == 0) {
+            region.take_difference(regions[other]);
+        } else {
+            region.merge_from(regions[other], 1 + rng.below(8));
+        }
         if (region.seen.covers(regions[other].seen)) {
             counted[here][other] = regions[other].seen;
         }
@@ -89,33 +137,33 @@ void merge_at_random(std::uint64_t seed) {
         settled.meet(counted[here][(here + 2) % 3]);
         region.collect_all(rng.below(2) == 0 ? settled : VersionVector());
     }
-    MergingRegion witness{{{4}, 5}, merge};
-    for (const MergingRegion& region : regions) {
-        witness.merge_from(region, SIZE_MAX);
+    if (cut_for > 0) {
+        regions[0].take_difference(regions[1]);
     }
-    for (MergingRegion& region : regions) {
-        region.merge_from(witness, SIZE_MAX);
-        witness.now = region.now;
-        ASSERT_EQ(region.keys["k"].summary.expiring, crdt::summarize(region.keys["k"]).expiring)
-            << seed;
-        ASSERT_EQ(region.shown(), witness.shown()) << "seed " << seed;
-        ASSERT_EQ(region.keys["k"].summary.live, crdt::summarize(region.keys["k"]).live) << seed;
-        region.marks_lives = true;
-        region.restore();
-        region.run("SET k 1");
-        region.run("DEL k");
-        for (int walk = 0; walk < 2; ++walk) {
-            region.collect_all(region.seen);
-            region.trim();
-        }
-        ASSERT_EQ(region.keys["k"], crdt::KeyState()) << "seed " << seed;
-        ASSERT_EQ(region.renewals, 0) << "seed " << seed;
-    }
+    expect_agreement(regions, seed);
 }
 
 TEST(Merges, RegionsAgreeWheneverTheyCollect) {
     for (std::uint64_t seed = 1; seed <= base::seeds_here(1000) && !HasFailure(); ++seed) {
         merge_at_random(seed);
+    }
+}
+
+// The region that is cut off never gets the write that named the first value, only the later one.
+TEST(Merges, ADifferenceHidesWhatItsSenderHasCollected) {
+    for (const auto& [first, replaces, removes] :
+         {std::tuple("HSET k f 1", "HSET k f 2", "HDEL k f"),
+          std::tuple("ZADD k 1 f", "ZADD k 2 f", "ZREM k f")}) {
+        MergingRegion cut_off{{{1}, 2}};
+        MergingRegion writer{{{2}, 3}};
+        cut_off.run(first);
+        writer.merge_from(cut_off, SIZE_MAX);
+        writer.run(replaces);
+        writer.collect_all(cut_off.seen);
+        writer.trim();
+        writer.run(removes);
+        cut_off.take_difference(writer);
+        EXPECT_EQ(cut_off.run("EXISTS k"), ":0\r\n") << first;
     }
 }
 

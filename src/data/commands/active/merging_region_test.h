@@ -115,6 +115,25 @@ struct MergingRegion {
         }
     }
 
+    // Catches up as after a long cut: it gets only the newest version of each cell that it lacks.
+    void take_difference(const MergingRegion& other) {
+        clock = std::max(clock, other.seen.newest());
+        for (const auto& [name, state] : other.keys) {
+            for (const crdt::Effect& cell : state.all()) {
+                if (cell.cell.dot.origin.is_active() && !crdt::is_void(cell) &&
+                    !seen.covers(cell.cell.dot)) {
+                    with_workspace(model::kLocalOrigin, [&](Workspace& workspace) {
+                        OpenKey& key = *workspace.open(name).value();
+                        EXPECT_TRUE(merge_cell(workspace, key, cell).value());
+                    });
+                }
+            }
+        }
+        std::ranges::copy_if(other.log, std::back_inserter(log),
+                             [this](const TravellingWrite& one) { return !seen.covers(one.dot); });
+        seen.join(other.seen);
+    }
+
     // Does for a note of a renewal what the collector does.
     void restore() {
         const crdt::KeyState walked = keys["k"];
