@@ -29,6 +29,8 @@ struct Facts {
     std::set<GroupId> corrupted_groups;  // At most one for each of its reactors.
     // replacement, or region_loss in a run with disasters: the spares may join after this time.
     Duration spares_join_at = Duration::max();
+    // splits: when the directory has recorded the last one.
+    Duration last_split_at{};
     // old_disks: no other disaster strikes before this time.
     Duration disasters_begin_at{};
     // old_disks: a node has gone back to a backup.

@@ -15,6 +15,7 @@ constexpr std::size_t kClientMachines = 2;
 constexpr Duration kRestartServerAfter = 200ms;
 constexpr Duration kJoinPoll = 100ms;
 constexpr Duration kAfterwardsMax = 10min;
+constexpr Duration kBetweenSplitsMax = 5s;
 
 template <class List, class... Arguments>
 void notify(const List& watchers, Arguments&... arguments) {
@@ -104,6 +105,7 @@ public:
             after_event();
             return !bed_.report.violations.empty();
         });
+        finish_late_splits();
         if (bed_.report.violations.empty()) {
             check();
         }
@@ -114,6 +116,17 @@ public:
     }
 
 private:
+    // A split waits until dead nodes are replaced, which may happen just before the end. Its
+    // followers know no lag for a second or two, so the checks must not begin among such splits.
+    // Without dead nodes there is no more time: a split that is this late is a violation.
+    void finish_late_splits() {
+        while (run_.splits && !bed_.dead().empty() && bed_.report.violations.empty() &&
+               bed_.now() < bed_.facts.last_split_at + kBetweenSplitsMax &&
+               planet_.stage().events.run_next(planet_.ends_at() + kAfterwardsMax)) {
+            after_event();
+        }
+    }
+
     void after_event() {
         const auto ran = bed_.reactors.find(std::exchange(planet_.stage().ran_last, {}));
         if (ran == bed_.reactors.end()) {

@@ -24,6 +24,7 @@ public:
         bed.after(raises_until(), [&bed] {
             bed.planet.stage().weather.outbox_bytes_max = sim::Weather::calm().outbox_bytes_max;
         });
+        bed.on.event.emplace_back([this](node::Running& running) { note_splits(running); });
     }
 
     void start_on_server(world::Scope& tasks, node::Running& running) override {
@@ -53,6 +54,19 @@ public:
 
 private:
     [[nodiscard]] Duration raises_until() const { return run_.length * 3 / 5; }
+
+    void note_splits(const node::Running& running) {
+        std::uint64_t splits = 0;
+        for (const auto& [id, keyspace] : running.directory.state().contents().keyspaces) {
+            for (const auto& [cause, count] : keyspace.splits) {
+                splits += count;
+            }
+        }
+        if (splits > splits_) {
+            splits_ = splits;
+            bed_.facts.last_split_at = bed_.now();
+        }
+    }
 
     // The directory refuses what cannot split. Simulated reactors are never busy, so this asks in
     // the place of a leader whose partition is hot. That leaves partitions of unequal sizes.
@@ -103,6 +117,8 @@ private:
             }
         }
     }
+
+    std::uint64_t splits_ = 0;  // The most that any node has known of.
 };
 
 }  // namespace
