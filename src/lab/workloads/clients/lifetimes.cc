@@ -100,6 +100,17 @@ public:
 private:
     ExpiringHash new_hash() { return {key_on(0, fmt::format("lifetimes{}.", ++hashes_))}; }
 
+    // Whether the field may be missing although the script's time is before its deadline. A wrong
+    // time that no other clock has checked may have come and gone between two steps. And once the
+    // leader has removed the last field that expires, a follower may answer a read, with the time
+    // of its own clock. That may just have jumped back, so the true time decides then.
+    [[nodiscard]] bool may_have_gone(const ExpiringHash::Field& field, bool reads) const {
+        const WallTime truth = sim::true_wall(bed_.planet.stage().now()) + bed_.facts.time_skipped;
+        return field.expires_ms != ExpiringHash::kStays &&
+               (!bed_.knew_the_time() ||
+                (reads && field.expires_ms <= truth.time_since_epoch() / 1ms));
+    }
+
     Task<void> use_hashes(World& world) {
         RespClient client(world);
         for (ExpiringHash hash = new_hash(); !bed_.is_quiet(); co_await rest(world, 700ms)) {
@@ -128,11 +139,9 @@ private:
                 hash = new_hash();
                 co_return;
             }
-            // A wrong time that no other clock has checked may have come and gone between two
-            // steps.
             std::erase_if(hash.fields, [&](const auto& field) {
-                return !bed_.knew_the_time() && field.second.expires_ms != ExpiringHash::kStays &&
-                       !reply->items.at(2).text.contains(field.first);
+                return !reply->items.at(2).text.contains(field.first) &&
+                       may_have_gone(field.second, reads);
             });
             count("fields expired", hash.take(step, now_ms));
             if (const std::string& shown = reply->items.at(1).text; shown != hash.shown()) {
