@@ -37,6 +37,19 @@ bool lacks_leader_though_all_are_up(const Probes& probes, GroupId group,
                                [&](const auto& at) { return probes.is_up(at.second.node); });
 }
 
+// Whether this replica was to become the only voter, and has forgotten that change. The outgoing
+// voters may have learned that they are out. They then never stand for election, and refuse their
+// votes to its shorter log. They are not destroyed either, because only a leader can report that.
+bool has_forgotten_its_succession(const directory::Branch& branch,
+                                  const multiraft::GroupView& here) {
+    const auto is_as_expected = [&here](const auto& at) {
+        return at.second.role ==
+               (at.first == here.replica ? directory::Role::kVoter : directory::Role::kOutgoing);
+    };
+    return branch.replicas.size() > 1 && std::ranges::all_of(branch.replicas, is_as_expected) &&
+           here.core.log().last_index() < branch.reported_index;
+}
+
 // Old disks may take a group's replicas back to a time when the group had other voters. Those are
 // destroyed, so the group cannot elect a leader. A branch that follows a home can be copied anew.
 bool is_stranded(const directory::State& state, const Probes& probes, const Duty& duty,
@@ -48,6 +61,9 @@ bool is_stranded(const directory::State& state, const Probes& probes, const Duty
          !lacks_leader_though_all_are_up(probes, duty.group, *branch)) ||
         duty.task == directory::Task::kDestroy || here.replica != duty.replica) {
         return false;
+    }
+    if (has_forgotten_its_succession(*branch, here)) {
+        return true;
     }
     const auto may_exist = [&](raft::ReplicaId id) { return !may_destroy(state, duty.group, id); };
     const raft::Membership& members = here.core.membership();
