@@ -85,8 +85,11 @@ private:
         is_compared_ = true;
     }
 
+    // A cluster that forms only after half of the run never gets the source (merges.cc).
     void check_at_end(bool all_healed) override {
-        if (all_healed && !is_compared_) {
+        const directory::State* const state = bed_.newest_directory();
+        const bool lacks_source = state != nullptr && !state->keyspace_named(kMergedKeyspace);
+        if (all_healed && !is_compared_ && !lacks_source) {
             violate("the index of an active keyspace does not answer: " + trouble_);
         }
     }
