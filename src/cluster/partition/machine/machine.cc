@@ -265,9 +265,6 @@ Task<Result<StoreMachine::Copy>> StoreMachine::copy(const TakeRow& take) {
     if (!now_.is_whole()) {
         co_return fail(Errc::kRetry, "the partition has not been copied to this region yet");
     }
-    if (!now_.state.is_counted()) {
-        co_return fail(Errc::kRetry, "the partition has just split, and is counting its keys");
-    }
     const FrozenState frozen = CO_TRY(co_await freeze(false, world::Share::kHalf));
     CHECK(frozen.record.is_whole());
     CO_TRY(co_await copy_state(store, frozen, take));

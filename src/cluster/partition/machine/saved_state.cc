@@ -97,7 +97,6 @@ Task<Result<void>> save_state(Store& store, const FrozenState& frozen, multiraft
 Task<Result<void>> copy_state(Store& store, const FrozenState& frozen, const TakeRow& take) {
     using enum Copied::Row::Of;
     const GroupState& state = frozen.record.state;
-    CHECK(state.is_counted(), "the counts of a copy are those of its rows");
     CHECK(has_passed(frozen.record.mark.at, frozen.record.rows_until), "no row is ahead");
     const std::array kinds{kKeys, kPast, kJournal};
     for (const Copied::Row::Of kind : std::span(kinds).first(state.journal_ms > 0 ? 3 : 2)) {

@@ -170,7 +170,14 @@ Task<Result<StoreMachine::Copy>> LocalReplicas::copy(GroupId id, const TakeRow& 
     if (!state.is_decided() || !state.is_home()) {
         co_return fail(Errc::kRetry, "the group is not the home");
     }
-    co_return co_await store_.find(id)->copy(take);
+    // Only a copy for another region needs the counts. A branch that lists its lost writes reads
+    // the same rows, and must not wait: it can count only once it follows the new home.
+    if (!state.is_counted()) {
+        co_return fail(Errc::kRetry, "the partition has just split, and is counting its keys");
+    }
+    StoreMachine::Copy made = CO_TRY(co_await store_.find(id)->copy(take));
+    CHECK(made.record.state.is_counted(), "the counts of a copy are those of its rows");
+    co_return made;
 }
 
 Result<raft::Position> LocalReplicas::append_control(GroupId id, decltype(Entry::what) what) {
