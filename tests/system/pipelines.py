@@ -100,6 +100,15 @@ def values_after(writes):
     return [acknowledged, *in_doubt]
 
 
+def have_written_enough(pipelines):
+    """Whether a fault would now have acknowledged writes to lose."""
+    return count_acknowledged(pipelines) >= 10 * DEPTH
+
+
+def count_acknowledged(pipelines):
+    return sum(answer.startswith(("+", ":")) for each in pipelines for answer in each.answers)
+
+
 def judge_pipelines(pipelines):
     """Stops the pipelines and returns what is wrong. Call it when all nodes have recovered."""
     for each in pipelines:
@@ -108,9 +117,9 @@ def judge_pipelines(pipelines):
         each.join(60)
     wrong = [violation for each in pipelines for violation in each.violations()]
     answers = [answer for each in pipelines for answer in each.answers]
-    acknowledged = sum(answer.startswith(("+", ":")) for answer in answers)
+    acknowledged = count_acknowledged(pipelines)
     print(f"pipelines of {DEPTH}: {acknowledged} writes acknowledged, {len(answers) - acknowledged} "
           f"refused or in doubt, {len(wrong)} violations", flush=True)
-    if acknowledged < 10 * DEPTH:
+    if not have_written_enough(pipelines):
         wrong.append("the pipelines wrote too little to say anything")
     return "; ".join(wrong[:3])

@@ -27,8 +27,8 @@ import sys
 import tempfile
 import time
 
-from pipelines import Pipeline, judge_pipelines
-from real_nodes import PROGRAM, ROOT, TOOLS, Node, found_with_partitions, free_ports
+from pipelines import Pipeline, have_written_enough, judge_pipelines
+from real_nodes import PROGRAM, ROOT, TOOLS, Node, found_with_partitions, free_ports, wait
 
 # A node survives a failed sync of the clock's ceiling or of its rounds (node/assembly/folders.h), and of
 # their folder, because it writes such a file again whole. It must log that. The fault `sync` then fails the
@@ -166,6 +166,7 @@ class Torture:
         skew = "5s" if "clock" in self.options.faults else "800ms"
         network = self.hosts[-1] if self.hosts else None
         pipelines = [Pipeline(f"pipeline{node.number}", [node], network) for node in self.nodes]
+        wait("the pipelines have written something", lambda: have_written_enough(pipelines))
         with subprocess.Popen(
                 [*self.visit, PROGRAM, "check", "kv", "--endpoints", endpoints, "--skew", skew, "--json",
                  "--for", f"{self.options.seconds + 5}s"], stdout=subprocess.PIPE, text=True) as check:
